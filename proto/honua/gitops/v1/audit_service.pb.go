@@ -21,12 +21,17 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// ListAuditRecordsRequest selects a page of audit records.
 type ListAuditRecordsRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	PageSize    uint32                 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken   string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Consistency Consistency            `protobuf:"varint,4,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only the records of this environment. Empty: all that the caller may view.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The maximum number of items. 0 means 50, and more than 1,000 means 1,000. A page with large items may have fewer.
+	PageSize uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The next_page_token of the previous page, with the same filters. Empty for the first page.
+	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency Consistency `protobuf:"varint,4,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	// Oldest first, so that an export can go on where it ended.
 	Ascending bool `protobuf:"varint,5,opt,name=ascending,proto3" json:"ascending,omitempty"`
 	// With ascending: only the records after this one. The call fails with OUT_OF_RANGE if the next record is no longer
@@ -117,11 +122,15 @@ func (x *ListAuditRecordsRequest) GetOfRequestId() string {
 	return ""
 }
 
+// ListAuditRecordsResponse is one page of audit records.
 type ListAuditRecordsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Records       []*AuditRecord         `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The records, in the requested order.
+	Records []*AuditRecord `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	// The page_token for the next page. Empty on the last one.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The hash of the record before the oldest one of an ascending page. It is empty if the log begins with that record.
 	PreviousHash  string `protobuf:"bytes,4,opt,name=previous_hash,json=previousHash,proto3" json:"previous_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -186,6 +195,7 @@ func (x *ListAuditRecordsResponse) GetPreviousHash() string {
 	return ""
 }
 
+// VerifyAuditChainRequest asks a node to check its copy of the audit log.
 type VerifyAuditChainRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -222,15 +232,20 @@ func (*VerifyAuditChainRequest) Descriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_audit_service_proto_rawDescGZIP(), []int{2}
 }
 
+// VerifyAuditChainResponse is the result of checking the retained audit records.
 type VerifyAuditChainResponse struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Intact bool                   `protobuf:"varint,1,opt,name=intact,proto3" json:"intact,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Every record's hash is correct.
+	Intact bool `protobuf:"varint,1,opt,name=intact,proto3" json:"intact,omitempty"`
 	// The first sequence whose hash does not fit; 0 if intact.
 	BrokenAt uint64 `protobuf:"varint,2,opt,name=broken_at,json=brokenAt,proto3" json:"broken_at,omitempty"`
-	Records  uint64 `protobuf:"varint,3,opt,name=records,proto3" json:"records,omitempty"`
-	// Hash of the newest record, and of the newest one that was cut off.
-	HeadHash      string `protobuf:"bytes,4,opt,name=head_hash,json=headHash,proto3" json:"head_hash,omitempty"`
-	AnchorHash    string `protobuf:"bytes,5,opt,name=anchor_hash,json=anchorHash,proto3" json:"anchor_hash,omitempty"`
+	// The number of records that were checked.
+	Records uint64 `protobuf:"varint,3,opt,name=records,proto3" json:"records,omitempty"`
+	// The hash of the newest record, in lower-case hexadecimal.
+	HeadHash string `protobuf:"bytes,4,opt,name=head_hash,json=headHash,proto3" json:"head_hash,omitempty"`
+	// The hash of the record before first_sequence. Empty while the cluster retains every record.
+	AnchorHash string `protobuf:"bytes,5,opt,name=anchor_hash,json=anchorHash,proto3" json:"anchor_hash,omitempty"`
+	// The sequence of the oldest retained record.
 	FirstSequence uint64 `protobuf:"varint,6,opt,name=first_sequence,json=firstSequence,proto3" json:"first_sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -308,9 +323,11 @@ func (x *VerifyAuditChainResponse) GetFirstSequence() uint64 {
 	return 0
 }
 
+// ListArchivedAuditRecordsRequest selects a page of a node's archive.
 type ListArchivedAuditRecordsRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only the records of this environment. Empty: all that the caller may view.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	// Only the records after this one. For the next page, pass the last_sequence of the response.
 	AfterSequence uint64 `protobuf:"varint,2,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -361,15 +378,16 @@ func (x *ListArchivedAuditRecordsRequest) GetAfterSequence() uint64 {
 	return 0
 }
 
-// Nodes also store this message in their archives.
+// ListArchivedAuditRecordsResponse is one page of a node's archive. Nodes also store this message in their archives.
 type ListArchivedAuditRecordsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The records from first_sequence to last_sequence that match the request, and that the caller may see.
 	Records []*AuditRecord `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
-	// If first_sequence does not follow after_sequence, this node lacks the records in between. Both are 0 if it has no
-	// further records.
+	// The first sequence that the page covers, or 0 if the archive has no further records. If it does not follow after_sequence,
+	// this node lacks the records in between.
 	FirstSequence uint64 `protobuf:"varint,2,opt,name=first_sequence,json=firstSequence,proto3" json:"first_sequence,omitempty"`
-	LastSequence  uint64 `protobuf:"varint,3,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
+	// The last sequence that the page covers, or 0 if the archive has no further records.
+	LastSequence uint64 `protobuf:"varint,3,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
 	// The hash of the record before the first of records. It is empty if the log begins with that record.
 	PreviousHash  string `protobuf:"bytes,4,opt,name=previous_hash,json=previousHash,proto3" json:"previous_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -28,13 +28,13 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// AuditService reads the hash chain of every change.
+// AuditService reads the audit log, in which a chain of hashes links the records of all changes.
 type AuditServiceClient interface {
-	// ListAuditRecords returns the newest first, or the oldest first from a sequence on.
+	// ListAuditRecords returns a page of audit records, by default the newest first.
 	ListAuditRecords(ctx context.Context, in *ListAuditRecordsRequest, opts ...grpc.CallOption) (*ListAuditRecordsResponse, error)
-	// VerifyAuditChain recomputes the chain on the node that answers.
+	// VerifyAuditChain recomputes the chain of hashes on the node that is called.
 	VerifyAuditChain(ctx context.Context, in *VerifyAuditChainRequest, opts ...grpc.CallOption) (*VerifyAuditChainResponse, error)
-	// ListArchivedAuditRecords returns older records from the archive of the node that answers, the oldest first.
+	// ListArchivedAuditRecords returns older records from the archive of the node that is called, the oldest first.
 	ListArchivedAuditRecords(ctx context.Context, in *ListArchivedAuditRecordsRequest, opts ...grpc.CallOption) (*ListArchivedAuditRecordsResponse, error)
 }
 
@@ -80,13 +80,13 @@ func (c *auditServiceClient) ListArchivedAuditRecords(ctx context.Context, in *L
 // All implementations must embed UnimplementedAuditServiceServer
 // for forward compatibility.
 //
-// AuditService reads the hash chain of every change.
+// AuditService reads the audit log, in which a chain of hashes links the records of all changes.
 type AuditServiceServer interface {
-	// ListAuditRecords returns the newest first, or the oldest first from a sequence on.
+	// ListAuditRecords returns a page of audit records, by default the newest first.
 	ListAuditRecords(context.Context, *ListAuditRecordsRequest) (*ListAuditRecordsResponse, error)
-	// VerifyAuditChain recomputes the chain on the node that answers.
+	// VerifyAuditChain recomputes the chain of hashes on the node that is called.
 	VerifyAuditChain(context.Context, *VerifyAuditChainRequest) (*VerifyAuditChainResponse, error)
-	// ListArchivedAuditRecords returns older records from the archive of the node that answers, the oldest first.
+	// ListArchivedAuditRecords returns older records from the archive of the node that is called, the oldest first.
 	ListArchivedAuditRecords(context.Context, *ListArchivedAuditRecordsRequest) (*ListArchivedAuditRecordsResponse, error)
 	mustEmbedUnimplementedAuditServiceServer()
 }

@@ -21,10 +21,12 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// ListCapturedTablesRequest selects captured tables.
 type ListCapturedTablesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty for all environments in which the caller has a role.
-	Environment string      `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
 	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	// If set, the call first waits up to five seconds for an environment to change after this applied_index.
 	AfterIndex uint64 `protobuf:"varint,3,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
@@ -92,10 +94,13 @@ func (x *ListCapturedTablesRequest) GetAskNodes() bool {
 	return false
 }
 
+// ListCapturedTablesResponse has the selected tables.
 type ListCapturedTablesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tables        []*CapturedTable       `protobuf:"bytes,1,rep,name=tables,proto3" json:"tables,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The tables. Empty if none is captured.
+	Tables []*CapturedTable `protobuf:"bytes,1,rep,name=tables,proto3" json:"tables,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -144,11 +149,14 @@ func (x *ListCapturedTablesResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// ListCapturesRequest names a captured table.
 type ListCapturesRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's name. Required.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	// The id of a layer, or the name of a captured table.
-	Layer         string      `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
+	Layer string `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
 	Consistency   Consistency `protobuf:"varint,3,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -205,10 +213,13 @@ func (x *ListCapturesRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+// ListCapturesResponse has the history of a captured table.
 type ListCapturesResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Captures     []*Capture             `protobuf:"bytes,1,rep,name=captures,proto3" json:"captures,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The captures on record, the newest first.
+	Captures []*Capture `protobuf:"bytes,1,rep,name=captures,proto3" json:"captures,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The limits of the layer, or of all layers if the request names a table. After a rollback or a restore, a layer can
 	// have several entries, which all apply.
 	Limits []*LayerLimits `protobuf:"bytes,3,rep,name=limits,proto3" json:"limits,omitempty"`
@@ -276,10 +287,13 @@ func (x *ListCapturesResponse) GetSuggestions() []*PlanSuggestion {
 	return nil
 }
 
+// GetCaptureRequest names a capture.
 type GetCaptureRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,2,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The capture's id. Required.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -328,11 +342,14 @@ func (x *GetCaptureRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+// GetCaptureResponse has one capture with its plan.
 type GetCaptureResponse struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Capture *Capture               `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
-	// Missing if the capture is not retained.
-	Plan          *Plan  `protobuf:"bytes,2,opt,name=plan,proto3" json:"plan,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The capture.
+	Capture *Capture `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
+	// What the capture changes. Absent if it is not retained.
+	Plan *Plan `protobuf:"bytes,2,opt,name=plan,proto3" json:"plan,omitempty"`
+	// The Raft log index that the response reflects.
 	AppliedIndex  uint64 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -389,13 +406,16 @@ func (x *GetCaptureResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// TakeCapturesRequest names the tables to read.
 type TakeCapturesRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment's name. Required.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	// Ids of layers, or names of captured tables. Empty for all captured tables of the environment.
 	Layers []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
-	// Who asks, for callers without credentials.
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
 	Actor         string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -459,12 +479,15 @@ func (x *TakeCapturesRequest) GetActor() string {
 	return ""
 }
 
+// TakeCapturesResponse identifies the requested reads. They may not have run yet.
 type TakeCapturesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A table has been read once its CapturedTable.answered is at least this.
-	Request       uint64   `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
-	Tables        []string `protobuf:"bytes,2,rep,name=tables,proto3" json:"tables,omitempty"`
-	AppliedIndex  uint64   `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	Request uint64 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
+	// The names of the tables that will be read.
+	Tables []string `protobuf:"bytes,2,rep,name=tables,proto3" json:"tables,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -520,16 +543,22 @@ func (x *TakeCapturesResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// ApproveCaptureRequest names a waiting capture.
 type ApproveCaptureRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Comment   string                 `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The capture's id. Required.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// A note that is shown with the approval, of up to 4,096 bytes. Optional.
+	Comment string `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
 	// The Capture.revision that the approver saw; refused with FAILED_PRECONDITION if it has changed. 0 is not compared.
 	ExpectedRevision uint32 `protobuf:"varint,4,opt,name=expected_revision,json=expectedRevision,proto3" json:"expected_revision,omitempty"`
-	// Passes missing approvals and a pause; needs a reason, is audited.
-	Override      bool   `protobuf:"varint,5,opt,name=override,proto3" json:"override,omitempty"`
-	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Publish it despite missing approvals and pauses. This needs the role admin.
+	Override bool `protobuf:"varint,5,opt,name=override,proto3" json:"override,omitempty"`
+	// Why the override is needed, for the audit log, in up to 4,096 bytes. Required with override.
+	Reason string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
 	Approver      string `protobuf:"bytes,7,opt,name=approver,proto3" json:"approver,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -614,10 +643,13 @@ func (x *ApproveCaptureRequest) GetApprover() string {
 	return ""
 }
 
+// ApproveCaptureResponse has the capture after the approval.
 type ApproveCaptureResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Capture       *Capture               `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The capture. It still awaits approval if more people have to approve.
+	Capture *Capture `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -666,12 +698,17 @@ func (x *ApproveCaptureResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// RejectCaptureRequest names a waiting capture.
 type RejectCaptureRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Approver      string                 `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The capture's id. Required.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Required.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Approver      string `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -734,10 +771,13 @@ func (x *RejectCaptureRequest) GetApprover() string {
 	return ""
 }
 
+// RejectCaptureResponse has the capture after the rejection.
 type RejectCaptureResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Capture       *Capture               `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The rejected capture.
+	Capture *Capture `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -786,17 +826,23 @@ func (x *RejectCaptureResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// RollbackCaptureRequest names a captured table, and the capture to return to.
 type RollbackCaptureRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment's name. Required.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	// The id of a layer, or the name of a captured table.
-	Layer  string `protobuf:"bytes,3,opt,name=layer,proto3" json:"layer,omitempty"`
+	Layer string `protobuf:"bytes,3,opt,name=layer,proto3" json:"layer,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Required.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Refused with ABORTED unless this capture is the published one. May be empty.
 	FromId string `protobuf:"bytes,5,opt,name=from_id,json=fromId,proto3" json:"from_id,omitempty"`
-	// Empty for the newest earlier capture that serves the layers, was not undone, and gives readers other features.
-	ToId          string `protobuf:"bytes,6,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
+	// The capture to return to. Empty: the newest earlier one that serves the layers, was not undone, and gives readers other
+	// features.
+	ToId string `protobuf:"bytes,6,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
 	Actor         string `protobuf:"bytes,7,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -881,10 +927,13 @@ func (x *RollbackCaptureRequest) GetActor() string {
 	return ""
 }
 
+// RollbackCaptureResponse has the capture that the rollback created.
 type RollbackCaptureResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Capture      *Capture               `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The new capture with the earlier rows. It may not be published yet.
+	Capture *Capture `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The other served tables and views of the environment that share rows with this one. They are not rolled back.
 	RelatedTables []string `protobuf:"bytes,3,rep,name=related_tables,json=relatedTables,proto3" json:"related_tables,omitempty"`
 	unknownFields protoimpl.UnknownFields

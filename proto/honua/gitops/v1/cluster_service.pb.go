@@ -27,6 +27,7 @@ const (
 type GossipKeyOperation int32
 
 const (
+	// Invalid in a request.
 	GossipKeyOperation_GOSSIP_KEY_OPERATION_UNSPECIFIED GossipKeyOperation = 0
 	// Every node understands the key.
 	GossipKeyOperation_GOSSIP_KEY_OPERATION_INSTALL GossipKeyOperation = 1
@@ -79,9 +80,11 @@ func (GossipKeyOperation) EnumDescriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{0}
 }
 
+// ChangeGossipKeyRequest is one step of a key rotation.
 type ChangeGossipKeyRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Operation GossipKeyOperation     `protobuf:"varint,1,opt,name=operation,proto3,enum=honua.gitops.v1.GossipKeyOperation" json:"operation,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The step. Required.
+	Operation GossipKeyOperation `protobuf:"varint,1,opt,name=operation,proto3,enum=honua.gitops.v1.GossipKeyOperation" json:"operation,omitempty"`
 	// 16, 24 or 32 bytes; to use or remove a key, its fingerprint will do.
 	Key []byte `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	// The first 16 hexadecimal digits of the key's SHA-256.
@@ -141,10 +144,13 @@ func (x *ChangeGossipKeyRequest) GetFingerprint() string {
 	return ""
 }
 
+// ChangeGossipKeyResponse has each node's keys after the step.
 type ChangeGossipKeyResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Fingerprint   string                 `protobuf:"bytes,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
-	Nodes         []*NodeGossipKeys      `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The fingerprint of the key that the request named.
+	Fingerprint string `protobuf:"bytes,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	// The keys of each node.
+	Nodes         []*NodeGossipKeys `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -193,14 +199,16 @@ func (x *ChangeGossipKeyResponse) GetNodes() []*NodeGossipKeys {
 	return nil
 }
 
-// NodeGossipKeys is what one node says of its keys, by fingerprint.
+// NodeGossipKeys has the fingerprints of one node's gossip keys.
 type NodeGossipKeys struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// The key it encrypts with.
-	Primary string   `protobuf:"bytes,2,opt,name=primary,proto3" json:"primary,omitempty"`
-	Keys    []string `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
-	// Why it did not answer or refused; empty if it did as asked.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's id.
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// The fingerprint of the key with which it encrypts.
+	Primary string `protobuf:"bytes,2,opt,name=primary,proto3" json:"primary,omitempty"`
+	// The fingerprints of all keys that it accepts.
+	Keys []string `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
+	// Why the node refused the step, or did not respond. Empty if it succeeded.
 	Error         string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -264,6 +272,7 @@ func (x *NodeGossipKeys) GetError() string {
 	return ""
 }
 
+// ListGossipKeysRequest asks for the gossip keys of all nodes.
 type ListGossipKeysRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -300,9 +309,11 @@ func (*ListGossipKeysRequest) Descriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{3}
 }
 
+// ListGossipKeysResponse has the fingerprints of each node's keys.
 type ListGossipKeysResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Nodes         []*NodeGossipKeys      `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The keys of each node.
+	Nodes         []*NodeGossipKeys `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -346,35 +357,46 @@ func (x *ListGossipKeysResponse) GetNodes() []*NodeGossipKeys {
 
 // Server is one node of the raft configuration.
 type Server struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	RaftAddress   string                 `protobuf:"bytes,2,opt,name=raft_address,json=raftAddress,proto3" json:"raft_address,omitempty"`
-	GrpcAddress   string                 `protobuf:"bytes,3,opt,name=grpc_address,json=grpcAddress,proto3" json:"grpc_address,omitempty"`
-	HttpAddress   string                 `protobuf:"bytes,4,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
-	GossipAddress string                 `protobuf:"bytes,5,opt,name=gossip_address,json=gossipAddress,proto3" json:"gossip_address,omitempty"`
-	Voter         bool                   `protobuf:"varint,6,opt,name=voter,proto3" json:"voter,omitempty"`
-	Leader        bool                   `protobuf:"varint,7,opt,name=leader,proto3" json:"leader,omitempty"`
-	Healthy       bool                   `protobuf:"varint,8,opt,name=healthy,proto3" json:"healthy,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,9,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	Version       string                 `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
-	Incarnation   string                 `protobuf:"bytes,11,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's id.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The host:port for Raft.
+	RaftAddress string `protobuf:"bytes,2,opt,name=raft_address,json=raftAddress,proto3" json:"raft_address,omitempty"`
+	// The host:port of this API. Empty until the cluster has recorded the node.
+	GrpcAddress string `protobuf:"bytes,3,opt,name=grpc_address,json=grpcAddress,proto3" json:"grpc_address,omitempty"`
+	// The host:port at which it serves layers. Empty until the cluster has recorded the node.
+	HttpAddress string `protobuf:"bytes,4,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
+	// The host:port for gossip. Empty until the cluster has recorded the node.
+	GossipAddress string `protobuf:"bytes,5,opt,name=gossip_address,json=gossipAddress,proto3" json:"gossip_address,omitempty"`
+	// It votes now. False for a read replica, and for a new voter that is still catching up.
+	Voter bool `protobuf:"varint,6,opt,name=voter,proto3" json:"voter,omitempty"`
+	// It is the leader.
+	Leader bool `protobuf:"varint,7,opt,name=leader,proto3" json:"leader,omitempty"`
+	// True if notices is empty.
+	Healthy bool `protobuf:"varint,8,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	// The newest Raft log index that it has applied. 0 if it did not respond.
+	AppliedIndex uint64 `protobuf:"varint,9,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The release of Honua that it runs. Empty if that is unknown.
+	Version string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
+	// Identifies its data directory, and changes when that is wiped. Empty if it is unknown.
+	Incarnation string `protobuf:"bytes,11,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// The running hash of the node's state at applied_index, hexadecimal.
 	StateHash string `protobuf:"bytes,12,opt,name=state_hash,json=stateHash,proto3" json:"state_hash,omitempty"`
 	// What is wrong with it and what to do, in words; empty if nothing is.
-	Notices []string    `protobuf:"bytes,13,rep,name=notices,proto3" json:"notices,omitempty"`
-	Serves  []*ServedBy `protobuf:"bytes,14,rep,name=serves,proto3" json:"serves,omitempty"`
+	Notices []string `protobuf:"bytes,13,rep,name=notices,proto3" json:"notices,omitempty"`
+	// What it last reported that it serves, for each environment.
+	Serves []*ServedBy `protobuf:"bytes,14,rep,name=serves,proto3" json:"serves,omitempty"`
 	// The highest format that its build knows; 0 if it was not heard yet.
 	Format uint32 `protobuf:"varint,15,opt,name=format,proto3" json:"format,omitempty"`
-	// Absent without Backup.Directory, and if it does not answer.
+	// The status of its scheduled backups. Absent without Backup.Directory, and if it did not respond.
 	Backup *BackupStatus `protobuf:"bytes,16,opt,name=backup,proto3" json:"backup,omitempty"`
 	// The same for Backup.S3. Only the leader uploads, but every voter reports what is in the bucket.
 	BackupUpload *BackupStatus `protobuf:"bytes,140,opt,name=backup_upload,json=backupUpload,proto3" json:"backup_upload,omitempty"`
-	// When its process began, Unix milliseconds; 0 if it does not answer.
+	// When its process started, in Unix milliseconds. 0 if it did not respond.
 	StartedMs int64 `protobuf:"varint,17,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
-	// The keys of its settings file that an admin has overruled. It is none the
-	// worse for it; empty if it does not answer.
+	// The keys of its settings file that ApplySettings has overruled. Empty if it did not respond.
 	OverruledKeys []string `protobuf:"bytes,18,rep,name=overruled_keys,json=overruledKeys,proto3" json:"overruled_keys,omitempty"`
-	// What is wrong with it, and what to do, and takes nothing from what it serves.
+	// Problems that do not affect what it serves, each with its remedy. Empty if there are none.
 	Warnings []string `protobuf:"bytes,19,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// current, catching_up, short_of_disk, short_of_memory, cut_off or removed.
 	Condition string `protobuf:"bytes,20,opt,name=condition,proto3" json:"condition,omitempty"`
@@ -587,9 +609,11 @@ func (x *Server) GetWithdrawalUnconfirmed() bool {
 	return false
 }
 
+// GetStatusRequest says how fresh the status has to be.
 type GetStatusRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Consistency Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Unlike in other reads, the default is the node's local state. Only CONSISTENCY_LINEARIZABLE needs a quorum.
+	Consistency Consistency `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	// Report a member as current only once it has stored a fresh barrier entry, which shows that its disk works. The leader
 	// writes at most one such entry a second.
 	WithBarrier   bool `protobuf:"varint,2,opt,name=with_barrier,json=withBarrier,proto3" json:"with_barrier,omitempty"`
@@ -641,25 +665,34 @@ func (x *GetStatusRequest) GetWithBarrier() bool {
 	return false
 }
 
+// GetStatusResponse is the cluster's status, as one node sees it.
 type GetStatusResponse struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	LeaderId string                 `protobuf:"bytes,1,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
-	Term     uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The leader's id. Empty if this node knows of no leader.
+	LeaderId string `protobuf:"bytes,1,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
+	// The Raft term, which grows with each election.
+	Term uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
 	// How many voters have to agree.
-	Quorum       uint32    `protobuf:"varint,3,opt,name=quorum,proto3" json:"quorum,omitempty"`
-	Servers      []*Server `protobuf:"bytes,4,rep,name=servers,proto3" json:"servers,omitempty"`
-	ClusterId    string    `protobuf:"bytes,5,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Epoch        uint64    `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	AppliedIndex uint64    `protobuf:"varint,7,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// The node that answered.
-	NodeId         string `protobuf:"bytes,8,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	HasQuorum      bool   `protobuf:"varint,9,opt,name=has_quorum,json=hasQuorum,proto3" json:"has_quorum,omitempty"`
+	Quorum uint32 `protobuf:"varint,3,opt,name=quorum,proto3" json:"quorum,omitempty"`
+	// The members of the Raft configuration.
+	Servers []*Server `protobuf:"bytes,4,rep,name=servers,proto3" json:"servers,omitempty"`
+	// The cluster's unique id. Empty until this node has formed or joined a cluster.
+	ClusterId string `protobuf:"bytes,5,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// It starts at 1, and grows with each restore from a backup. 0 until the cluster is initialised.
+	Epoch uint64 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,7,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The id of the node that responds.
+	NodeId string `protobuf:"bytes,8,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// This node knows a leader that is in contact with a majority of the voters.
+	HasQuorum bool `protobuf:"varint,9,opt,name=has_quorum,json=hasQuorum,proto3" json:"has_quorum,omitempty"`
+	// As GetSettingsResponse.file_digest. Empty until the cluster is initialised.
 	SettingsDigest string `protobuf:"bytes,10,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
 	// The cluster's format version, which applies to its commands and its state.
 	Format uint32 `protobuf:"varint,11,opt,name=format,proto3" json:"format,omitempty"`
-	// Why the node that answered does not take part, and what to do; empty if it does.
+	// Why this node does not take part in the cluster, and what to do. Empty if it does.
 	WaitsFor string `protobuf:"bytes,12,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
-	// Where people find the console of the node that answered; empty where it is off.
+	// The URL of this node's console. Empty if the console is disabled.
 	ConsoleUrl string `protobuf:"bytes,20,opt,name=console_url,json=consoleUrl,proto3" json:"console_url,omitempty"`
 	// The links that fail between running nodes.
 	FailingLinks []*FailingLink `protobuf:"bytes,40,rep,name=failing_links,json=failingLinks,proto3" json:"failing_links,omitempty"`
@@ -828,8 +861,10 @@ type LeaderChange struct {
 	// When the node learned of the new leader.
 	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
 	// The new leader's term.
-	Term        uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Term uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	// The previous leader's id.
 	OldLeaderId string `protobuf:"bytes,3,opt,name=old_leader_id,json=oldLeaderId,proto3" json:"old_leader_id,omitempty"`
+	// The new leader's id.
 	NewLeaderId string `protobuf:"bytes,4,opt,name=new_leader_id,json=newLeaderId,proto3" json:"new_leader_id,omitempty"`
 	// The time from the new leader's last contact with the old one until its election. Absent if it cannot report that.
 	Leaderless *durationpb.Duration `protobuf:"bytes,5,opt,name=leaderless,proto3" json:"leaderless,omitempty"`
@@ -922,8 +957,9 @@ func (x *LeaderChange) GetDescription() string {
 
 // Attention lists what needs attention, the most urgent first. It covers only the environments that the caller may see.
 type Attention struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Entries       []*AttentionEntry      `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The entries. Empty if nothing needs attention.
+	Entries       []*AttentionEntry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -972,13 +1008,16 @@ type AttentionEntry struct {
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	// What is affected, for display: nodes, environments, a notification target, or "cluster".
 	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	// What is the matter, for display.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// What to do. Empty if there is nothing to do, or if the message includes it.
 	Remedy string `protobuf:"bytes,4,opt,name=remedy,proto3" json:"remedy,omitempty"`
 	// No action is needed, and `honua status --exit-code` ignores the entry.
-	Informational bool     `protobuf:"varint,5,opt,name=informational,proto3" json:"informational,omitempty"`
-	Nodes         []string `protobuf:"bytes,6,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Environments  []string `protobuf:"bytes,7,rep,name=environments,proto3" json:"environments,omitempty"`
+	Informational bool `protobuf:"varint,5,opt,name=informational,proto3" json:"informational,omitempty"`
+	// The ids of the affected nodes. It may be empty.
+	Nodes []string `protobuf:"bytes,6,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// The names of the affected environments. It may be empty.
+	Environments []string `protobuf:"bytes,7,rep,name=environments,proto3" json:"environments,omitempty"`
 	// The deployment that the entry is about, in the first of its environments; empty if there is none.
 	DeploymentId  string `protobuf:"bytes,8,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1071,6 +1110,7 @@ func (x *AttentionEntry) GetDeploymentId() string {
 	return ""
 }
 
+// ListMembersRequest asks for the nodes that gossip knows.
 type ListMembersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1109,15 +1149,22 @@ func (*ListMembersRequest) Descriptor() ([]byte, []int) {
 
 // Member is a node as gossip sees it.
 type Member struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Id      string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Address string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's id.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The host:port for gossip.
+	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
 	// alive, suspect, dead or left.
-	Status        string `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
-	RaftAddress   string `protobuf:"bytes,4,opt,name=raft_address,json=raftAddress,proto3" json:"raft_address,omitempty"`
-	GrpcAddress   string `protobuf:"bytes,5,opt,name=grpc_address,json=grpcAddress,proto3" json:"grpc_address,omitempty"`
-	HttpAddress   string `protobuf:"bytes,6,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
-	Voter         bool   `protobuf:"varint,7,opt,name=voter,proto3" json:"voter,omitempty"`
+	Status string `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
+	// The host:port for Raft.
+	RaftAddress string `protobuf:"bytes,4,opt,name=raft_address,json=raftAddress,proto3" json:"raft_address,omitempty"`
+	// The host:port of this API.
+	GrpcAddress string `protobuf:"bytes,5,opt,name=grpc_address,json=grpcAddress,proto3" json:"grpc_address,omitempty"`
+	// The host:port at which it serves layers.
+	HttpAddress string `protobuf:"bytes,6,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
+	// It is configured as a voter. Server.voter says whether it votes now.
+	Voter bool `protobuf:"varint,7,opt,name=voter,proto3" json:"voter,omitempty"`
+	// The release of Honua that it runs.
 	Version       string `protobuf:"bytes,8,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1209,9 +1256,11 @@ func (x *Member) GetVersion() string {
 	return ""
 }
 
+// ListMembersResponse has the nodes that gossip knows.
 type ListMembersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Members       []*Member              `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The nodes, which need not be in the Raft configuration.
+	Members       []*Member `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1253,10 +1302,12 @@ func (x *ListMembersResponse) GetMembers() []*Member {
 	return nil
 }
 
+// AddServerRequest names a running node.
 type AddServerRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// host:port of the node's gossip address. Whether it votes is its own configuration's to say.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The host:port of the node's gossip port. Required. The node's own settings decide whether it votes.
 	Address       string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1306,10 +1357,13 @@ func (x *AddServerRequest) GetAddress() string {
 	return ""
 }
 
+// AddServerResponse names the node that was admitted.
 type AddServerResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AppliedIndex  uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The node's id.
+	Id            string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1358,10 +1412,13 @@ func (x *AddServerResponse) GetId() string {
 	return ""
 }
 
+// RemoveServerRequest names a member of the cluster.
 type RemoveServerRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The node's id. Required.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	// Remove the node even if no other node has some of its data files.
 	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1419,9 +1476,11 @@ func (x *RemoveServerRequest) GetForce() bool {
 	return false
 }
 
+// RemoveServerResponse confirms that the node is no member any more.
 type RemoveServerResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AppliedIndex  uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1463,9 +1522,10 @@ func (x *RemoveServerResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// TransferLeadershipRequest names the next leader.
 type TransferLeadershipRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty: the leader chooses a current voter with a good disk.
+	// The id of a voter. Empty: the leader chooses one that is up to date and has a good disk.
 	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1508,10 +1568,13 @@ func (x *TransferLeadershipRequest) GetId() string {
 	return ""
 }
 
+// TransferLeadershipResponse names the leader after the transfer.
 type TransferLeadershipResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LeaderId      string                 `protobuf:"bytes,1,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
-	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The leader that this node knows after waiting up to three seconds for the new one. Empty if it knows none.
+	LeaderId string `protobuf:"bytes,1,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
+	// That leader's Raft term.
+	Term          uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1560,9 +1623,11 @@ func (x *TransferLeadershipResponse) GetTerm() uint64 {
 	return 0
 }
 
+// FinishUpgradeRequest asks to enable the newest format.
 type FinishUpgradeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId     string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1604,9 +1669,11 @@ func (x *FinishUpgradeRequest) GetRequestId() string {
 	return ""
 }
 
+// FinishUpgradeResponse has the format that is now enabled.
 type FinishUpgradeResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	AppliedIndex uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The cluster's format version, which applies to its commands and its state.
 	Format uint32 `protobuf:"varint,2,opt,name=format,proto3" json:"format,omitempty"`
 	// What an operator has to do because of the new format.
@@ -1666,9 +1733,11 @@ func (x *FinishUpgradeResponse) GetWarnings() []string {
 	return nil
 }
 
+// SaveSnapshotRequest asks for a backup.
 type SaveSnapshotRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency   Consistency `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1710,9 +1779,11 @@ func (x *SaveSnapshotRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+// SaveSnapshotResponse is one part of a backup file.
 type SaveSnapshotResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The next bytes of the file.
+	Data          []byte `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1754,10 +1825,13 @@ func (x *SaveSnapshotResponse) GetData() []byte {
 	return nil
 }
 
+// RestoreSnapshotRequest is one message of a restore: first the header, and then the parts of the backup file.
 type RestoreSnapshotRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Header        *RestoreSnapshotHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required in the first message, and absent in the others.
+	Header *RestoreSnapshotHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// The next bytes of the file.
+	Data          []byte `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1806,16 +1880,21 @@ func (x *RestoreSnapshotRequest) GetData() []byte {
 	return nil
 }
 
+// RestoreSnapshotHeader describes a backup file, and how to restore it.
 type RestoreSnapshotHeader struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// SHA-256 of the whole file, lower-case hexadecimal, and its bytes.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The SHA-256 of the whole file, in lower-case hexadecimal. Required.
 	Digest string `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
-	Size   uint64 `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
+	// The size of the whole file, in bytes. Required.
+	Size uint64 `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
 	// Replace what the cluster has, and take another cluster's snapshot.
-	Force  bool   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
+	Force bool `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Required.
 	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor  string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Actor string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
 	// Restore none of the snapshot's captures, and read the tables again.
 	WithoutCaptures bool `protobuf:"varint,7,opt,name=without_captures,json=withoutCaptures,proto3" json:"without_captures,omitempty"`
 	// Also publish the layers, rows and columns that readers cannot see now. By default they are withheld.
@@ -1910,10 +1989,12 @@ func (x *RestoreSnapshotHeader) GetRepublish() bool {
 	return false
 }
 
+// RestoreSnapshotResponse says what was restored, and what an operator should check.
 type RestoreSnapshotResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	AppliedIndex uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// The new epoch: what was decided before the restore is of an earlier one.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The cluster's new epoch; see GetStatusResponse.epoch.
 	Epoch uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// How many environments are activated again.
 	Environments uint32 `protobuf:"varint,3,opt,name=environments,proto3" json:"environments,omitempty"`
@@ -1930,8 +2011,9 @@ type RestoreSnapshotResponse struct {
 	RestoredSettings []string `protobuf:"bytes,8,rep,name=restored_settings,json=restoredSettings,proto3" json:"restored_settings,omitempty"`
 	// The deployments that are back with all the approvals that they need, and start without anybody's decision.
 	ApprovedDeployments []*Deployment `protobuf:"bytes,9,rep,name=approved_deployments,json=approvedDeployments,proto3" json:"approved_deployments,omitempty"`
-	// The repository that the cluster follows, and that of the backup. Both are empty unless they differ.
-	RepositoryUrl       string `protobuf:"bytes,10,opt,name=repository_url,json=repositoryUrl,proto3" json:"repository_url,omitempty"`
+	// The repository that the cluster follows. Empty unless it differs from the backup's.
+	RepositoryUrl string `protobuf:"bytes,10,opt,name=repository_url,json=repositoryUrl,proto3" json:"repository_url,omitempty"`
+	// The repository that the backup followed. Empty unless it differs from the cluster's.
 	BackupRepositoryUrl string `protobuf:"bytes,11,opt,name=backup_repository_url,json=backupRepositoryUrl,proto3" json:"backup_repository_url,omitempty"`
 	// The layers that stay private although the backup calls them public, as environment/layer.
 	KeptPrivate []string `protobuf:"bytes,12,rep,name=kept_private,json=keptPrivate,proto3" json:"kept_private,omitempty"`

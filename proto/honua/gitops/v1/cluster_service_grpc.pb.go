@@ -35,11 +35,11 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// ClusterService shows and changes the group of nodes itself.
+// ClusterService shows and changes the cluster's members, and saves and restores backups.
 type ClusterServiceClient interface {
-	// GetStatus never needs a quorum: it says what this node knows.
+	// GetStatus returns the leader, the nodes and what needs attention, as this node knows them. By default it needs no quorum.
 	GetStatus(ctx context.Context, in *GetStatusRequest, opts ...grpc.CallOption) (*GetStatusResponse, error)
-	// ListMembers returns what gossip sees.
+	// ListMembers returns the nodes that this node knows from gossip.
 	ListMembers(ctx context.Context, in *ListMembersRequest, opts ...grpc.CallOption) (*ListMembersResponse, error)
 	// AddServer admits a node that is running and asks to join.
 	AddServer(ctx context.Context, in *AddServerRequest, opts ...grpc.CallOption) (*AddServerResponse, error)
@@ -47,8 +47,7 @@ type ClusterServiceClient interface {
 	RemoveServer(ctx context.Context, in *RemoveServerRequest, opts ...grpc.CallOption) (*RemoveServerResponse, error)
 	// TransferLeadership hands leadership to a node, or to a current one with a good disk.
 	TransferLeadership(ctx context.Context, in *TransferLeadershipRequest, opts ...grpc.CallOption) (*TransferLeadershipResponse, error)
-	// FinishUpgrade takes into use what a new version brings, once every node
-	// runs it. There is no way back to the version before.
+	// FinishUpgrade enables the newest format, once every node runs the new release. The nodes cannot be downgraded afterwards.
 	FinishUpgrade(ctx context.Context, in *FinishUpgradeRequest, opts ...grpc.CallOption) (*FinishUpgradeResponse, error)
 	// ChangeGossipKey changes the gossip keys of all nodes of the raft configuration.
 	ChangeGossipKey(ctx context.Context, in *ChangeGossipKeyRequest, opts ...grpc.CallOption) (*ChangeGossipKeyResponse, error)
@@ -185,11 +184,11 @@ type ClusterService_RestoreSnapshotClient = grpc.ClientStreamingClient[RestoreSn
 // All implementations must embed UnimplementedClusterServiceServer
 // for forward compatibility.
 //
-// ClusterService shows and changes the group of nodes itself.
+// ClusterService shows and changes the cluster's members, and saves and restores backups.
 type ClusterServiceServer interface {
-	// GetStatus never needs a quorum: it says what this node knows.
+	// GetStatus returns the leader, the nodes and what needs attention, as this node knows them. By default it needs no quorum.
 	GetStatus(context.Context, *GetStatusRequest) (*GetStatusResponse, error)
-	// ListMembers returns what gossip sees.
+	// ListMembers returns the nodes that this node knows from gossip.
 	ListMembers(context.Context, *ListMembersRequest) (*ListMembersResponse, error)
 	// AddServer admits a node that is running and asks to join.
 	AddServer(context.Context, *AddServerRequest) (*AddServerResponse, error)
@@ -197,8 +196,7 @@ type ClusterServiceServer interface {
 	RemoveServer(context.Context, *RemoveServerRequest) (*RemoveServerResponse, error)
 	// TransferLeadership hands leadership to a node, or to a current one with a good disk.
 	TransferLeadership(context.Context, *TransferLeadershipRequest) (*TransferLeadershipResponse, error)
-	// FinishUpgrade takes into use what a new version brings, once every node
-	// runs it. There is no way back to the version before.
+	// FinishUpgrade enables the newest format, once every node runs the new release. The nodes cannot be downgraded afterwards.
 	FinishUpgrade(context.Context, *FinishUpgradeRequest) (*FinishUpgradeResponse, error)
 	// ChangeGossipKey changes the gossip keys of all nodes of the raft configuration.
 	ChangeGossipKey(context.Context, *ChangeGossipKeyRequest) (*ChangeGossipKeyResponse, error)

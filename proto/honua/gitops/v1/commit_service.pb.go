@@ -22,9 +22,11 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// CommitState says whether an environment serves a commit.
 type CommitState int32
 
 const (
+	// Never returned.
 	CommitState_COMMIT_STATE_UNSPECIFIED CommitState = 0
 	// Every ready node serves this commit's files, or those of a descendant that is still on the branch.
 	CommitState_COMMIT_STATE_SERVED CommitState = 1
@@ -81,16 +83,19 @@ func (CommitState) EnumDescriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_commit_service_proto_rawDescGZIP(), []int{0}
 }
 
+// WaitForCommitRequest names a commit, and says how long to wait for it.
 type WaitForCommitRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's name. Required.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	// The commit's id, or at least its first four digits.
 	Commit string `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
 	// How long to wait: 20 seconds by default, and 30 at most. With zero, the call returns at once.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// If set, the call also returns as soon as the environment has changed after this index. To follow the progress, pass
 	// the applied_index of the previous response.
-	AfterIndex  uint64      `protobuf:"varint,4,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
+	AfterIndex uint64 `protobuf:"varint,4,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
 	Consistency Consistency `protobuf:"varint,5,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	// If a reset of the branch could have changed the result, have the leader poll first. Until that poll has ended, the
 	// state is WAITING with the reason `polling`. If it fails, the result rests on the last successful poll.
@@ -184,7 +189,8 @@ func (x *WaitForCommitRequest) GetPollGeneration() uint64 {
 type CommitReason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A stable code, such as awaiting_approval.
-	Code    string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// The reason, for display.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// The deployment that the reason is about, if there is one.
 	DeploymentId  string `protobuf:"bytes,3,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
@@ -243,17 +249,22 @@ func (x *CommitReason) GetDeploymentId() string {
 	return ""
 }
 
+// WaitForCommitResponse is the state of a commit when the call returns.
 type WaitForCommitResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	State CommitState            `protobuf:"varint,1,opt,name=state,proto3,enum=honua.gitops.v1.CommitState" json:"state,omitempty"`
+	// The commit's state. Repeat the call until it is SERVED or FAILED.
+	State CommitState `protobuf:"varint,1,opt,name=state,proto3,enum=honua.gitops.v1.CommitState" json:"state,omitempty"`
 	// The whole id of the commit; empty if it is unknown.
 	Commit string `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
-	// Empty if the commit is served.
-	Reasons      []*CommitReason `protobuf:"bytes,3,rep,name=reasons,proto3" json:"reasons,omitempty"`
-	Environment  *Environment    `protobuf:"bytes,4,opt,name=environment,proto3" json:"environment,omitempty"`
-	AppliedIndex uint64          `protobuf:"varint,5,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// The ready nodes that do not serve the commit yet, if the reason is nodes_behind.
-	VotersBehind   []string `protobuf:"bytes,6,rep,name=voters_behind,json=votersBehind,proto3" json:"voters_behind,omitempty"`
+	// Why the commit is not served. Empty if it is.
+	Reasons []*CommitReason `protobuf:"bytes,3,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	// The environment's status.
+	Environment *Environment `protobuf:"bytes,4,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,5,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The ready voters that do not serve the commit yet. Empty unless the reason is nodes_behind.
+	VotersBehind []string `protobuf:"bytes,6,rep,name=voters_behind,json=votersBehind,proto3" json:"voters_behind,omitempty"`
+	// The same for read replicas.
 	ReplicasBehind []string `protobuf:"bytes,7,rep,name=replicas_behind,json=replicasBehind,proto3" json:"replicas_behind,omitempty"`
 	// Identifies the poll that confirm_head has requested, or 0.
 	PollGeneration uint64 `protobuf:"varint,8,opt,name=poll_generation,json=pollGeneration,proto3" json:"poll_generation,omitempty"`

@@ -28,8 +28,8 @@ const (
 //
 // CommitService says whether a commit is live.
 type CommitServiceClient interface {
-	// WaitForCommit is a long poll. It returns when the commit is served or has failed, and otherwise after the timeout.
-	// It answers from the replicated state, and never causes a poll or a fetch.
+	// WaitForCommit is a long poll. It returns when the commit is served or has failed, and otherwise after the timeout. Without
+	// confirm_head, it causes no poll of Git.
 	WaitForCommit(ctx context.Context, in *WaitForCommitRequest, opts ...grpc.CallOption) (*WaitForCommitResponse, error)
 }
 
@@ -57,8 +57,8 @@ func (c *commitServiceClient) WaitForCommit(ctx context.Context, in *WaitForComm
 //
 // CommitService says whether a commit is live.
 type CommitServiceServer interface {
-	// WaitForCommit is a long poll. It returns when the commit is served or has failed, and otherwise after the timeout.
-	// It answers from the replicated state, and never causes a poll or a fetch.
+	// WaitForCommit is a long poll. It returns when the commit is served or has failed, and otherwise after the timeout. Without
+	// confirm_head, it causes no poll of Git.
 	WaitForCommit(context.Context, *WaitForCommitRequest) (*WaitForCommitResponse, error)
 	mustEmbedUnimplementedCommitServiceServer()
 }

@@ -21,6 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// ListDataFilesRequest asks for the data files in this node's local state.
 type ListDataFilesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -57,14 +58,18 @@ func (*ListDataFilesRequest) Descriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_data_service_proto_rawDescGZIP(), []int{0}
 }
 
+// ListDataFilesResponse has the data files, and what remains of removed ones.
 type ListDataFilesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Files []*DataFile            `protobuf:"bytes,1,rep,name=files,proto3" json:"files,omitempty"`
-	// The limit for all files together, and what they have now, in bytes.
-	MaxBytes     int64  `protobuf:"varint,2,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
-	Bytes        int64  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The retained files, and those that were removed.
+	Files []*DataFile `protobuf:"bytes,1,rep,name=files,proto3" json:"files,omitempty"`
+	// The limit for the total size of the retained files.
+	MaxBytes int64 `protobuf:"varint,2,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	// The total size of the retained files.
+	Bytes int64 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The Raft log index that the response reflects.
 	AppliedIndex uint64 `protobuf:"varint,4,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// The nodes that still have files which were removed, or do not answer.
+	// The nodes that still have removed files, or did not respond. Empty once every node has deleted them.
 	Remains []*RemovedDataPlaces `protobuf:"bytes,5,rep,name=remains,proto3" json:"remains,omitempty"`
 	// The captures from before an erasure that are still served.
 	ErasedCaptures []*Capture `protobuf:"bytes,6,rep,name=erased_captures,json=erasedCaptures,proto3" json:"erased_captures,omitempty"`
@@ -146,10 +151,12 @@ func (x *ListDataFilesResponse) GetErasedCaptures() []*Capture {
 
 // RemovedDataPlaces says where a node still has removed files.
 type RemovedDataPlaces struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	Places []string               `protobuf:"bytes,2,rep,name=places,proto3" json:"places,omitempty"`
-	// Why the node does not say it.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's id.
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// The places on that node, for display.
+	Places []string `protobuf:"bytes,2,rep,name=places,proto3" json:"places,omitempty"`
+	// Why the node could not be asked. Empty if it responded.
 	Error         string `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -208,20 +215,25 @@ func (x *RemovedDataPlaces) GetError() string {
 
 // DataFile is one data file.
 type DataFile struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Sha256 string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
-	Size   int64                  `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The file's SHA-256, in lower-case hexadecimal.
+	Sha256 string `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	// Its size, in bytes.
+	Size int64 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
 	// Where a commit had the file when it was stored.
 	Path string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
 	// The number of versions that refer to it.
 	Contents uint32 `protobuf:"varint,4,opt,name=contents,proto3" json:"contents,omitempty"`
-	// Set if the file was removed.
-	RemovedBy   string `protobuf:"bytes,5,opt,name=removed_by,json=removedBy,proto3" json:"removed_by,omitempty"`
-	RemovedAtMs int64  `protobuf:"varint,6,opt,name=removed_at_ms,json=removedAtMs,proto3" json:"removed_at_ms,omitempty"`
-	Reason      string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The oldest commit on record that has the file, and its time.
-	Commit        string `protobuf:"bytes,8,opt,name=commit,proto3" json:"commit,omitempty"`
-	CommittedAtMs int64  `protobuf:"varint,9,opt,name=committed_at_ms,json=committedAtMs,proto3" json:"committed_at_ms,omitempty"`
+	// Who removed the file. Empty unless it was removed.
+	RemovedBy string `protobuf:"bytes,5,opt,name=removed_by,json=removedBy,proto3" json:"removed_by,omitempty"`
+	// When it was removed, in Unix milliseconds. 0 unless it was removed.
+	RemovedAtMs int64 `protobuf:"varint,6,opt,name=removed_at_ms,json=removedAtMs,proto3" json:"removed_at_ms,omitempty"`
+	// Why it was removed. Empty unless it was removed.
+	Reason string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The oldest commit on record that has the file. Empty if there is none, as for a capture.
+	Commit string `protobuf:"bytes,8,opt,name=commit,proto3" json:"commit,omitempty"`
+	// That commit's time, in Unix milliseconds. 0 if commit is empty.
+	CommittedAtMs int64 `protobuf:"varint,9,opt,name=committed_at_ms,json=committedAtMs,proto3" json:"committed_at_ms,omitempty"`
 	// The environments that keep a version with the file.
 	Environments []string `protobuf:"bytes,10,rep,name=environments,proto3" json:"environments,omitempty"`
 	// The nodes that have it.
@@ -346,11 +358,15 @@ func (x *DataFile) GetServed() bool {
 	return false
 }
 
+// RemoveDataFileRequest names a data file.
 type RemoveDataFileRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Sha256        string                 `protobuf:"bytes,2,opt,name=sha256,proto3" json:"sha256,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The file's SHA-256, as in DataFile.sha256. Required.
+	Sha256 string `protobuf:"bytes,2,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Required.
+	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -406,9 +422,11 @@ func (x *RemoveDataFileRequest) GetReason() string {
 	return ""
 }
 
+// RemoveDataFileResponse confirms that the cluster refuses the file from now on.
 type RemoveDataFileResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	AppliedIndex uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The cluster did not have such a file. The hash is refused all the same.
 	Unknown       bool `protobuf:"varint,2,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	unknownFields protoimpl.UnknownFields

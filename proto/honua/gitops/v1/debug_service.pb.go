@@ -22,6 +22,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// CollectDebugRequest selects diagnostic files. By default, the node sends all except a CPU profile.
 type CollectDebugRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Only what changes from moment to moment: metrics and goroutines.
@@ -79,10 +80,11 @@ func (x *CollectDebugRequest) GetCpuProfile() *durationpb.Duration {
 // CollectDebugResponse is a part of a file; the parts of one follow each other.
 type CollectDebugResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node that answers.
+	// The id of the node that responds.
 	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// A path with forward slashes, such as "state/production.json".
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The next bytes of the file, at most 64 KiB. An empty file has one part without data.
 	Data []byte `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
 	// Why the file is not there, or not all of it; in its last part.
 	Error         string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`

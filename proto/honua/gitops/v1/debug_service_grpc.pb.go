@@ -26,10 +26,9 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// DebugService collects what helps to find out what is wrong with a node.
+// DebugService collects diagnostics of a node.
 type DebugServiceClient interface {
-	// CollectDebug sends what the node that is asked says of itself, as files in
-	// parts. They hold no secrets and none of the contents that are served.
+	// CollectDebug streams the diagnostic files of the node that is called. They contain no secrets, and no data of layers.
 	CollectDebug(ctx context.Context, in *CollectDebugRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CollectDebugResponse], error)
 }
 
@@ -64,10 +63,9 @@ type DebugService_CollectDebugClient = grpc.ServerStreamingClient[CollectDebugRe
 // All implementations must embed UnimplementedDebugServiceServer
 // for forward compatibility.
 //
-// DebugService collects what helps to find out what is wrong with a node.
+// DebugService collects diagnostics of a node.
 type DebugServiceServer interface {
-	// CollectDebug sends what the node that is asked says of itself, as files in
-	// parts. They hold no secrets and none of the contents that are served.
+	// CollectDebug streams the diagnostic files of the node that is called. They contain no secrets, and no data of layers.
 	CollectDebug(*CollectDebugRequest, grpc.ServerStreamingServer[CollectDebugResponse]) error
 	mustEmbedUnimplementedDebugServiceServer()
 }

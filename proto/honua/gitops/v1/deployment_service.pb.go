@@ -21,18 +21,20 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// ListDeploymentsRequest selects a page of deployments.
 type ListDeploymentsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty: of all environments.
+	// Only the deployments of this environment. Empty: those of all that the caller may view.
 	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	// At most so many; 0 means 50, the maximum is 1000.
+	// The maximum number of items. 0 means 50, and more than 1,000 means 1,000. A page with large items may have fewer.
 	PageSize uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	// From an earlier answer's next_page_token.
-	PageToken   string      `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// The next_page_token of the previous page, with the same filters. Empty for the first page.
+	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
 	Consistency Consistency `protobuf:"varint,4,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
-	// Only deployments of the commit with this id, or this beginning of it.
+	// Only the deployments of the commit whose id begins with this. Empty: those of any commit.
 	Commit string `protobuf:"bytes,5,opt,name=commit,proto3" json:"commit,omitempty"`
-	// Only deployments in one of these states.
+	// Only the deployments in one of these states. Empty: in any state.
 	States        []DeploymentState `protobuf:"varint,6,rep,packed,name=states,proto3,enum=honua.gitops.v1.DeploymentState" json:"states,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -110,11 +112,15 @@ func (x *ListDeploymentsRequest) GetStates() []DeploymentState {
 	return nil
 }
 
+// ListDeploymentsResponse is one page of deployments.
 type ListDeploymentsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Deployments   []*Deployment          `protobuf:"bytes,1,rep,name=deployments,proto3" json:"deployments,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The deployments, the newest first.
+	Deployments []*Deployment `protobuf:"bytes,1,rep,name=deployments,proto3" json:"deployments,omitempty"`
+	// The page_token for the next page. Empty on the last one.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -170,10 +176,13 @@ func (x *ListDeploymentsResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// GetDeploymentRequest names a deployment.
 type GetDeploymentRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,2,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The deployment's id. Required.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -222,10 +231,13 @@ func (x *GetDeploymentRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+// GetDeploymentResponse has one deployment.
 type GetDeploymentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Deployment    *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The deployment, with its notices.
+	Deployment *Deployment `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -274,11 +286,12 @@ func (x *GetDeploymentResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// WatchDeploymentsRequest selects the deployments to watch, and where to begin.
 type WatchDeploymentsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty: every deployment.
+	// Only this deployment. Empty: all of them.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Empty: every environment.
+	// Only the deployments of this environment. Empty: those of all that the caller may view.
 	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	// Events after this index; 0 begins with the present state.
 	// An index that is no longer kept is refused with OUT_OF_RANGE.
@@ -365,11 +378,12 @@ func (x *WatchDeploymentsRequest) GetResumeToken() string {
 	return ""
 }
 
+// WatchDeploymentsResponse is one message of a watch: a current state, an event, progress or a heartbeat.
 type WatchDeploymentsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Resume with this index.
+	// The Raft log index to pass as after_index when you resume. While the current state is sent, only its last message has one.
 	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	// As it is now, which may be later than the event. Absent if the cluster no longer retains it.
+	// The deployment as it is now, which may be later than the event. Absent if the cluster no longer retains it.
 	Deployment *Deployment `protobuf:"bytes,2,opt,name=deployment,proto3" json:"deployment,omitempty"`
 	// What happened; absent in the first message, which gives the present state.
 	Event *AuditRecord `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"`
@@ -455,20 +469,24 @@ func (x *WatchDeploymentsResponse) GetResumeToken() string {
 	return ""
 }
 
+// PlanDeploymentRequest names a deployment or an environment, and what to compare it with.
 type PlanDeploymentRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Id          string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Consistency Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
-	// Say also how the files differ, line by line, which values change, and what is replaced.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's name. Required unless id is set.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The deployment's id. Empty: the environment's newest waiting deployment, or else that of its newest commit.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency Consistency `protobuf:"varint,3,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	// Also return how the files differ, line by line, which values change, and what is replaced.
 	IncludeFiles bool `protobuf:"varint,4,opt,name=include_files,json=includeFiles,proto3" json:"include_files,omitempty"`
-	// Compare with the version of this deployment instead of what was active when the plan was made. Both belong to one
-	// environment. The answer has the files and values.
+	// Compare with the version of this deployment of the same environment, and return the files and values too. Empty: compare
+	// with what was active when the plan was made.
 	Against string `protobuf:"bytes,5,opt,name=against,proto3" json:"against,omitempty"`
-	// Say instead what changes if the environment gets the configuration that this other environment has at the same
-	// commit, as honua plan --between does. It needs an id.
+	// Return what would change if the environment got this other environment's configuration at the same commit. It needs id, and
+	// is usually empty.
 	ConfigurationOf string `protobuf:"bytes,6,opt,name=configuration_of,json=configurationOf,proto3" json:"configuration_of,omitempty"`
-	// Say instead what a rollback of the environment changes: to the deployment id, or to the default target.
+	// Return the plan of a rollback: to the deployment in id, or else to the default target.
 	Rollback bool `protobuf:"varint,7,opt,name=rollback,proto3" json:"rollback,omitempty"`
 	// For a rollback: as in RollbackDeploymentRequest.
 	ExpectedActiveId string `protobuf:"bytes,8,opt,name=expected_active_id,json=expectedActiveId,proto3" json:"expected_active_id,omitempty"`
@@ -562,16 +580,20 @@ func (x *PlanDeploymentRequest) GetExpectedActiveId() string {
 	return ""
 }
 
+// PlanDeploymentResponse has a plan, and the details that the request asked for.
 type PlanDeploymentResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Plan         *Plan                  `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
-	Deployment   *Deployment            `protobuf:"bytes,2,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// Sorted by path; empty unless asked for.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The plan. It lists no changes if there is nothing to deploy, or if the commit is invalid.
+	Plan *Plan `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
+	// The deployment that the plan belongs to. Absent if there is nothing to deploy.
+	Deployment *Deployment `protobuf:"bytes,2,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// How the files differ, sorted by path. Empty unless include_files or against is set.
 	Files []*FileDifference `protobuf:"bytes,4,rep,name=files,proto3" json:"files,omitempty"`
 	// What the files are compared with; absent if nothing was active, or if its version is not kept any more.
 	Replaces *Activation `protobuf:"bytes,5,opt,name=replaces,proto3" json:"replaces,omitempty"`
-	// The values that change; empty unless asked for.
+	// The values that change. Empty unless include_files or against is set.
 	Values []*ChangedValue `protobuf:"bytes,6,rep,name=values,proto3" json:"values,omitempty"`
 	// The commits that the deployment brings, newest first and at most 50.
 	Commits []*PlannedCommit `protobuf:"bytes,7,rep,name=commits,proto3" json:"commits,omitempty"`
@@ -696,8 +718,9 @@ func (x *PlanDeploymentResponse) GetWithheld() []*WithheldLayer {
 
 // PassedVersion is a version that a rollback passes over.
 type PassedVersion struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The deployment of that version.
+	DeploymentId string `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
 	// A stable code: same, rolled_back, failed, on_hold, not_retained or newer.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// The reason in words.
@@ -757,15 +780,19 @@ func (x *PassedVersion) GetMessage() string {
 	return ""
 }
 
-// ChangedValue is a value of one line of a plan. Secrets are replaced by ***.
+// ChangedValue is one value that a plan changes. Secrets are replaced by `***`.
 type ChangedValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As in PlanChange.
-	Kind   string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	Id     string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Field  string `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
+	// The kind of the item, as in PlanChange.
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The id of the item, as in PlanChange.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// The name of the field that changes.
+	Field string `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
+	// The old value. Empty if there was none.
 	Before string `protobuf:"bytes,4,opt,name=before,proto3" json:"before,omitempty"`
-	After  string `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
+	// The new value. Empty if it is removed.
+	After string `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
 	// The layers that use a changed data source.
 	Layers        []string `protobuf:"bytes,6,rep,name=layers,proto3" json:"layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -846,10 +873,12 @@ func (x *ChangedValue) GetLayers() []string {
 
 // PlannedCommit is a commit that changes the environment.
 type PlannedCommit struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Commit string                 `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
-	Author string                 `protobuf:"bytes,2,opt,name=author,proto3" json:"author,omitempty"`
-	// The first line.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The full id of the commit.
+	Commit string `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
+	// The name of its author.
+	Author string `protobuf:"bytes,2,opt,name=author,proto3" json:"author,omitempty"`
+	// The first line of its message.
 	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -909,7 +938,8 @@ func (x *PlannedCommit) GetMessage() string {
 // FileDifference is how one file of the repository changed.
 type FileDifference struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Path  string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	// The file's path in the repository.
+	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
 	// Unified diff without the lines that name the two sides. Secrets are replaced by ***.
 	Difference string `protobuf:"bytes,2,opt,name=difference,proto3" json:"difference,omitempty"`
 	// The file is too long to be compared or shown whole.
@@ -969,22 +999,29 @@ func (x *FileDifference) GetTruncated() bool {
 	return false
 }
 
+// ApproveDeploymentRequest names a deployment, and what the approver saw. If an expected value differs, the call fails with
+// FAILED_PRECONDITION. An approval that names a commit, digest or plan never counts for a rollback.
 type ApproveDeploymentRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Comment   string                 `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
-	// What the approver saw; refused with FAILED_PRECONDITION if it is not so.
-	// Empty fields are not compared. An approval that names the commit, digest or plan never counts for a rollback.
-	ExpectedCommit       string `protobuf:"bytes,4,opt,name=expected_commit,json=expectedCommit,proto3" json:"expected_commit,omitempty"`
-	ExpectedDigest       string `protobuf:"bytes,5,opt,name=expected_digest,json=expectedDigest,proto3" json:"expected_digest,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The deployment's id. Required.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// A note that is shown with the approval, of up to 4,096 bytes. Optional.
+	Comment string `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
+	// The Deployment.commit that the approver saw. Empty: not compared.
+	ExpectedCommit string `protobuf:"bytes,4,opt,name=expected_commit,json=expectedCommit,proto3" json:"expected_commit,omitempty"`
+	// The Deployment.digest that the approver saw. Empty: not compared.
+	ExpectedDigest string `protobuf:"bytes,5,opt,name=expected_digest,json=expectedDigest,proto3" json:"expected_digest,omitempty"`
+	// The Deployment.policy_digest that the approver saw. Empty: not compared.
 	ExpectedPolicyDigest string `protobuf:"bytes,6,opt,name=expected_policy_digest,json=expectedPolicyDigest,proto3" json:"expected_policy_digest,omitempty"`
-	// Passes missing approvals, window and pause; needs a reason, is audited.
-	Override bool   `protobuf:"varint,7,opt,name=override,proto3" json:"override,omitempty"`
-	Reason   string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Who approves, for callers without credentials; must equal the credential's identity otherwise.
+	// Start it despite missing approvals, and regardless of any window, gate or pause. This needs the role admin.
+	Override bool `protobuf:"varint,7,opt,name=override,proto3" json:"override,omitempty"`
+	// Why the override is needed, for the audit log, in up to 4,096 bytes. Required with override.
+	Reason string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
 	Approver string `protobuf:"bytes,9,opt,name=approver,proto3" json:"approver,omitempty"`
-	// The plan that the approver saw; see Deployment.plan_id.
+	// The Deployment.plan_id that the approver saw. Empty: not compared.
 	ExpectedPlanId string `protobuf:"bytes,10,opt,name=expected_plan_id,json=expectedPlanId,proto3" json:"expected_plan_id,omitempty"`
 	// The keys of the explicit reasons in Deployment.review. If one is missing, the call fails with FAILED_PRECONDITION and the
 	// reason REASON_NOT_ACCEPTED, also for an override. Pass only keys whose sentences a person has read.
@@ -1100,12 +1137,16 @@ func (x *ApproveDeploymentRequest) GetAcceptedKeys() []string {
 	return nil
 }
 
+// ApproveDeploymentResponse has the deployment after the approval.
 type ApproveDeploymentResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Deployment   *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// Set from format 12 on if the approval was for the deployment's rollback: as in RollbackDeploymentResponse.
-	RollbackTargetId    string `protobuf:"bytes,3,opt,name=rollback_target_id,json=rollbackTargetId,proto3" json:"rollback_target_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The deployment. It still awaits approval if more people have to approve.
+	Deployment *Deployment `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// If the approval was for the deployment's rollback: the deployment to which that returns. Otherwise empty.
+	RollbackTargetId string `protobuf:"bytes,3,opt,name=rollback_target_id,json=rollbackTargetId,proto3" json:"rollback_target_id,omitempty"`
+	// If the approval was for the deployment's rollback: its id for GetRollback. Otherwise 0.
 	RollbackOperationId uint64 `protobuf:"varint,4,opt,name=rollback_operation_id,json=rollbackOperationId,proto3" json:"rollback_operation_id,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
@@ -1169,12 +1210,17 @@ func (x *ApproveDeploymentResponse) GetRollbackOperationId() uint64 {
 	return 0
 }
 
+// RejectDeploymentRequest names a deployment that awaits approval.
 type RejectDeploymentRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Reason    string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Approver  string                 `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The deployment's id. Required.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Required.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Approver string `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
 	// Narrows the refusal to these layers, which must differ from what is served afterwards. Empty: all layers that differ.
 	Layers        []string `protobuf:"bytes,5,rep,name=layers,proto3" json:"layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1246,10 +1292,13 @@ func (x *RejectDeploymentRequest) GetLayers() []string {
 	return nil
 }
 
+// RejectDeploymentResponse has the deployment after the rejection.
 type RejectDeploymentResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Deployment   *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The deployment afterwards.
+	Deployment *Deployment `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// Name the other deployments that wait, here or behind a gate, and now need a new approval.
 	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1307,12 +1356,17 @@ func (x *RejectDeploymentResponse) GetWarnings() []string {
 	return nil
 }
 
+// UnapproveDeploymentRequest names a waiting deployment that the caller has approved.
 type UnapproveDeploymentRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Approver      string                 `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The deployment's id. Required.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Optional.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Approver      string `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1375,10 +1429,13 @@ func (x *UnapproveDeploymentRequest) GetApprover() string {
 	return ""
 }
 
+// UnapproveDeploymentResponse has the deployment without the caller's approval.
 type UnapproveDeploymentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Deployment    *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The deployment afterwards.
+	Deployment *Deployment `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1427,12 +1484,17 @@ func (x *UnapproveDeploymentResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// CancelDeploymentRequest names a deployment that has not been activated.
 type CancelDeploymentRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Reason    string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor     string                 `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The deployment's id. Required.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Required.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Actor string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
 	// Narrows the refusal to these layers, which must differ from what is served afterwards. Empty: all layers that differ.
 	Layers        []string `protobuf:"bytes,5,rep,name=layers,proto3" json:"layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1504,10 +1566,13 @@ func (x *CancelDeploymentRequest) GetLayers() []string {
 	return nil
 }
 
+// CancelDeploymentResponse has the deployment after the cancellation.
 type CancelDeploymentResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Deployment   *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The deployment afterwards.
+	Deployment *Deployment `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// Name the other deployments that wait, here or behind a gate, and now need a new approval.
 	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1565,13 +1630,19 @@ func (x *CancelDeploymentResponse) GetWarnings() []string {
 	return nil
 }
 
+// RetryDeploymentRequest names a failed or rolled back deployment.
 type RetryDeploymentRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Override  bool                   `protobuf:"varint,3,opt,name=override,proto3" json:"override,omitempty"`
-	Reason    string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor     string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The deployment's id. Required.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Start the new attempt without approvals, and regardless of any window, gate or pause. This needs the role admin.
+	Override bool `protobuf:"varint,3,opt,name=override,proto3" json:"override,omitempty"`
+	// Why the override is needed, for the audit log, in up to 4,096 bytes. Required with override.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Actor string `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
 	// For an override: as in ApproveDeploymentRequest.
 	AcceptedKeys  []string `protobuf:"bytes,6,rep,name=accepted_keys,json=acceptedKeys,proto3" json:"accepted_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1650,10 +1721,13 @@ func (x *RetryDeploymentRequest) GetAcceptedKeys() []string {
 	return nil
 }
 
+// RetryDeploymentResponse has the deployment with its new attempt.
 type RetryDeploymentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Deployment    *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The deployment afterwards.
+	Deployment *Deployment `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1702,15 +1776,20 @@ func (x *RetryDeploymentResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// RollbackDeploymentRequest names an environment, and the version to return to.
 type RollbackDeploymentRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	// Empty: the version that readers had before. Without expected_active_id, that is the newest one that they can tell
-	// from the active one.
-	ToId   string `protobuf:"bytes,3,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment's name. Required.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The deployment to return to. Empty: the version that readers had before. Without expected_active_id, that is the newest one
+	// that they can tell from the active one.
+	ToId string `protobuf:"bytes,3,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Required.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor  string `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Actor string `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
 	// The deployment to undo. If another one is active, the call fails with ABORTED and the reason ACTIVE_CHANGED, and changes
 	// nothing. Empty: whichever is active.
 	ExpectedActiveId string `protobuf:"bytes,6,opt,name=expected_active_id,json=expectedActiveId,proto3" json:"expected_active_id,omitempty"`
@@ -1809,12 +1888,15 @@ func (x *RollbackDeploymentRequest) GetRepublish() bool {
 	return false
 }
 
+// RollbackDeploymentResponse identifies a rollback that was accepted. It may not have finished yet.
 type RollbackDeploymentResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The deployment that is rolled away from.
-	Deployment   *Deployment `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	TargetId     string      `protobuf:"bytes,2,opt,name=target_id,json=targetId,proto3" json:"target_id,omitempty"`
-	AppliedIndex uint64      `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The deployment that the rollback undoes.
+	Deployment *Deployment `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	// The id of the deployment to which it returns.
+	TargetId string `protobuf:"bytes,2,opt,name=target_id,json=targetId,proto3" json:"target_id,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The operation to wait for; see RollbackService.GetRollback.
 	OperationId   uint64 `protobuf:"varint,4,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2098,13 +2180,16 @@ func (x *ReportTestResponse) GetOgcUrl() string {
 	return ""
 }
 
+// OpenDataSourceRequest names a data source of a waiting deployment.
 type OpenDataSourceRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// The deployment.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The deployment's id. Required.
 	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	// The id of the data source in the deployment's datasources.json.
-	DataSource    string `protobuf:"bytes,3,opt,name=data_source,json=dataSource,proto3" json:"data_source,omitempty"`
+	DataSource string `protobuf:"bytes,3,opt,name=data_source,json=dataSource,proto3" json:"data_source,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
 	Actor         string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2168,9 +2253,11 @@ func (x *OpenDataSourceRequest) GetActor() string {
 	return ""
 }
 
+// OpenDataSourceResponse confirms that previews may open the data source.
 type OpenDataSourceResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AppliedIndex  uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -37,16 +37,16 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// DeploymentService reads deployments and decides on them. Every node answers.
+// DeploymentService reads deployments, and approves, rejects, retries and rolls them back.
 type DeploymentServiceClient interface {
-	// ListDeployments returns the newest first.
+	// ListDeployments returns a page of deployments, the newest first.
 	ListDeployments(ctx context.Context, in *ListDeploymentsRequest, opts ...grpc.CallOption) (*ListDeploymentsResponse, error)
-	// GetDeployment returns one; NOT_FOUND suggests the nearest ids.
+	// GetDeployment returns one deployment. The error NOT_FOUND suggests similar ids.
 	GetDeployment(ctx context.Context, in *GetDeploymentRequest, opts ...grpc.CallOption) (*GetDeploymentResponse, error)
-	// WatchDeployments sends every transition after a token, in order, without gaps.
+	// WatchDeployments streams every change of deployments, in order and without gaps.
 	WatchDeployments(ctx context.Context, in *WatchDeploymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchDeploymentsResponse], error)
-	// PlanDeployment returns the plan of the deployment that is pending, else of
-	// Git's head against what is deployed; without a deployment if they are equal.
+	// PlanDeployment returns the plan of a deployment or of a rollback. For an environment, it is that of the newest waiting
+	// deployment, or else that of the newest commit.
 	PlanDeployment(ctx context.Context, in *PlanDeploymentRequest, opts ...grpc.CallOption) (*PlanDeploymentResponse, error)
 	// ApproveDeployment counts one approver, or overrides what is missing.
 	ApproveDeployment(ctx context.Context, in *ApproveDeploymentRequest, opts ...grpc.CallOption) (*ApproveDeploymentResponse, error)
@@ -209,16 +209,16 @@ func (c *deploymentServiceClient) OpenDataSource(ctx context.Context, in *OpenDa
 // All implementations must embed UnimplementedDeploymentServiceServer
 // for forward compatibility.
 //
-// DeploymentService reads deployments and decides on them. Every node answers.
+// DeploymentService reads deployments, and approves, rejects, retries and rolls them back.
 type DeploymentServiceServer interface {
-	// ListDeployments returns the newest first.
+	// ListDeployments returns a page of deployments, the newest first.
 	ListDeployments(context.Context, *ListDeploymentsRequest) (*ListDeploymentsResponse, error)
-	// GetDeployment returns one; NOT_FOUND suggests the nearest ids.
+	// GetDeployment returns one deployment. The error NOT_FOUND suggests similar ids.
 	GetDeployment(context.Context, *GetDeploymentRequest) (*GetDeploymentResponse, error)
-	// WatchDeployments sends every transition after a token, in order, without gaps.
+	// WatchDeployments streams every change of deployments, in order and without gaps.
 	WatchDeployments(*WatchDeploymentsRequest, grpc.ServerStreamingServer[WatchDeploymentsResponse]) error
-	// PlanDeployment returns the plan of the deployment that is pending, else of
-	// Git's head against what is deployed; without a deployment if they are equal.
+	// PlanDeployment returns the plan of a deployment or of a rollback. For an environment, it is that of the newest waiting
+	// deployment, or else that of the newest commit.
 	PlanDeployment(context.Context, *PlanDeploymentRequest) (*PlanDeploymentResponse, error)
 	// ApproveDeployment counts one approver, or overrides what is missing.
 	ApproveDeployment(context.Context, *ApproveDeploymentRequest) (*ApproveDeploymentResponse, error)

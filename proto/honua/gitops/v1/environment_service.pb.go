@@ -22,9 +22,11 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// ListEnvironmentsRequest asks for all environments that the caller may view.
 type ListEnvironmentsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency   Consistency `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -66,11 +68,15 @@ func (x *ListEnvironmentsRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+// ListEnvironmentsResponse has the environments that the caller may view.
 type ListEnvironmentsResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Environments []*Environment         `protobuf:"bytes,1,rep,name=environments,proto3" json:"environments,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	Freeze       *Pause                 `protobuf:"bytes,3,opt,name=freeze,proto3" json:"freeze,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environments of the settings, sorted by name.
+	Environments []*Environment `protobuf:"bytes,1,rep,name=environments,proto3" json:"environments,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The pause of all environments. Absent if there is none.
+	Freeze *Pause `protobuf:"bytes,3,opt,name=freeze,proto3" json:"freeze,omitempty"`
 	// The environments that nodes still serve, although the settings or a restored backup lack them.
 	RetiredEnvironments []*Environment `protobuf:"bytes,4,rep,name=retired_environments,json=retiredEnvironments,proto3" json:"retired_environments,omitempty"`
 	unknownFields       protoimpl.UnknownFields
@@ -135,17 +141,20 @@ func (x *ListEnvironmentsResponse) GetRetiredEnvironments() []*Environment {
 	return nil
 }
 
+// GetEnvironmentRequest names an environment, and the details to return.
 type GetEnvironmentRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Name        string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Consistency Consistency            `protobuf:"varint,2,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's name. Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	// Also return the settings in effect, with the source of each value.
 	IncludeConfiguration bool `protobuf:"varint,3,opt,name=include_configuration,json=includeConfiguration,proto3" json:"include_configuration,omitempty"`
-	// Say also which deployment brought this commit. The beginning of its name is enough.
+	// If set, brought_by names the deployment that brought this commit. The beginning of its id is enough.
 	Commit string `protobuf:"bytes,4,opt,name=commit,proto3" json:"commit,omitempty"`
 	// Also list the nodes that are ready and serve an earlier activation than this one.
 	ReplicasBehindActivation uint64 `protobuf:"varint,5,opt,name=replicas_behind_activation,json=replicasBehindActivation,proto3" json:"replicas_behind_activation,omitempty"`
-	// Say also whether the version with this digest was rolled back.
+	// If set, digest_rolled_back says whether the version with this digest was rolled back.
 	Digest        string `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -223,16 +232,21 @@ func (x *GetEnvironmentRequest) GetDigest() string {
 	return ""
 }
 
+// GetEnvironmentResponse has one environment, and the details that the request asked for.
 type GetEnvironmentResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Environment  *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	Freeze       *Pause                 `protobuf:"bytes,3,opt,name=freeze,proto3" json:"freeze,omitempty"`
-	// Absent unless asked for, and where nothing is active.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's status.
+	Environment *Environment `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The pause of all environments. Absent if there is none.
+	Freeze *Pause `protobuf:"bytes,3,opt,name=freeze,proto3" json:"freeze,omitempty"`
+	// The settings and data sources in effect. Absent without include_configuration, and if no version is active.
 	Configuration *Configuration `protobuf:"bytes,4,opt,name=configuration,proto3" json:"configuration,omitempty"`
-	// Absent unless the active version is known to descend from the commit that was asked for.
+	// The deployment that brought the request's commit. Absent unless the active version is known to descend from that commit.
 	BroughtBy *Deployment `protobuf:"bytes,5,opt,name=brought_by,json=broughtBy,proto3" json:"brought_by,omitempty"`
-	// Node ids, sorted. Empty unless replicas_behind_activation is set.
+	// The sorted ids of the ready read replicas that serve an earlier activation than replicas_behind_activation. Empty if that
+	// is 0.
 	ReplicasBehind []string `protobuf:"bytes,6,rep,name=replicas_behind,json=replicasBehind,proto3" json:"replicas_behind,omitempty"`
 	// The same for voters.
 	VotersBehind []string `protobuf:"bytes,7,rep,name=voters_behind,json=votersBehind,proto3" json:"voters_behind,omitempty"`
@@ -337,13 +351,14 @@ func (x *GetEnvironmentResponse) GetDigestRolledBack() bool {
 	return false
 }
 
-// Configuration is what the files of the active version come to together.
+// Configuration is the result of merging the files of the active version.
 type Configuration struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The version that it was read from.
+	// The digest of that version.
 	Digest string `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
-	// Sorted by name.
-	Settings      []*ConfigurationSetting    `protobuf:"bytes,2,rep,name=settings,proto3" json:"settings,omitempty"`
+	// The server settings, sorted by name.
+	Settings []*ConfigurationSetting `protobuf:"bytes,2,rep,name=settings,proto3" json:"settings,omitempty"`
+	// The data sources that layers can use.
 	DataSources   []*ConfigurationDataSource `protobuf:"bytes,3,rep,name=data_sources,json=dataSources,proto3" json:"data_sources,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -403,7 +418,7 @@ func (x *Configuration) GetDataSources() []*ConfigurationDataSource {
 // ConfigurationSetting is one server setting in effect.
 type ConfigurationSetting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Like Ogc.MaxLimit.
+	// The setting's name, such as Ogc.MaxLimit.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The value as JSON; durations are seconds.
 	ValueJson string `protobuf:"bytes,2,opt,name=value_json,json=valueJson,proto3" json:"value_json,omitempty"`
@@ -411,7 +426,7 @@ type ConfigurationSetting struct {
 	Origin string `protobuf:"bytes,3,opt,name=origin,proto3" json:"origin,omitempty"`
 	// file:line:column; empty for a default.
 	Source string `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`
-	// Where a weaker file says something else of it; empty if none does.
+	// The file:line:column of a definition that this one overrides. Empty if there is none.
 	Overrides     string `protobuf:"bytes,5,opt,name=overrides,proto3" json:"overrides,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -485,12 +500,17 @@ func (x *ConfigurationSetting) GetOverrides() string {
 // ConfigurationDataSource is one data source that layers can name. Connection
 // strings are not shown: they may hold secrets.
 type ConfigurationDataSource struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
-	Origin        string                 `protobuf:"bytes,3,opt,name=origin,proto3" json:"origin,omitempty"`
-	Source        string                 `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`
-	Overrides     string                 `protobuf:"bytes,5,opt,name=overrides,proto3" json:"overrides,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The data source's id.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Its type, such as PostgreSQL.
+	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	// Which files define it, as in ConfigurationSetting.
+	Origin string `protobuf:"bytes,3,opt,name=origin,proto3" json:"origin,omitempty"`
+	// The file:line:column of its definition. Empty for a default.
+	Source string `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`
+	// The file:line:column of a definition that this one overrides. Empty if there is none.
+	Overrides     string `protobuf:"bytes,5,opt,name=overrides,proto3" json:"overrides,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -560,9 +580,11 @@ func (x *ConfigurationDataSource) GetOverrides() string {
 	return ""
 }
 
+// CheckDriftRequest names the environment to check.
 type CheckDriftRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's name. Required.
+	Environment   string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -604,10 +626,13 @@ func (x *CheckDriftRequest) GetEnvironment() string {
 	return ""
 }
 
+// CheckDriftResponse has the findings of each node.
 type CheckDriftResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Environment  *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's status.
+	Environment *Environment `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// Every member of the cluster, by id.
 	Nodes []*NodeDrift `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// The latest look at the rows of database layers; absent if none is watched. Its findings are not drift.
@@ -676,13 +701,16 @@ func (x *CheckDriftResponse) GetRows() *RowReport {
 
 // NodeDrift is what one node found.
 type NodeDrift struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// Why there is no answer; empty if there is one.
-	Error           string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's id.
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// Why the node did not respond. Empty if it did.
+	Error string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	// The activation that the node serves. 0 if it serves none, or did not respond.
 	ActivationIndex uint64 `protobuf:"varint,3,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
 	// The digest of what is served, computed anew from the stored bytes.
-	Digest        string          `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	Digest string `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The differences that the node found. Empty if there are none.
 	Findings      []*DriftFinding `protobuf:"bytes,5,rep,name=findings,proto3" json:"findings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -753,12 +781,17 @@ func (x *NodeDrift) GetFindings() []*DriftFinding {
 	return nil
 }
 
+// ListActivationsRequest selects a page of an environment's activations.
 type ListActivationsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	PageSize      uint32                 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Consistency   Consistency            `protobuf:"varint,4,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's name. Required.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The maximum number of items. 0 means 50, and more than 1,000 means 1,000. A page with large items may have fewer.
+	PageSize uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The next_page_token of the previous page, with the same filters. Empty for the first page.
+	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency   Consistency `protobuf:"varint,4,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -821,11 +854,15 @@ func (x *ListActivationsRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+// ListActivationsResponse is one page of activations.
 type ListActivationsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Activations   []*Activation          `protobuf:"bytes,1,rep,name=activations,proto3" json:"activations,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The activations, the newest first.
+	Activations []*Activation `protobuf:"bytes,1,rep,name=activations,proto3" json:"activations,omitempty"`
+	// The page_token for the next page. Empty on the last one.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -881,12 +918,16 @@ func (x *ListActivationsResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// SyncEnvironmentRequest names the environment to poll for.
 type SyncEnvironmentRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	// First propose the commits again that were set aside. Layers stay on hold.
-	LiftHold      bool   `protobuf:"varint,3,opt,name=lift_hold,json=liftHold,proto3" json:"lift_hold,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment's name. Required.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// First propose the commits again that were set aside. Their layers stay on hold. This needs the role approver.
+	LiftHold bool `protobuf:"varint,3,opt,name=lift_hold,json=liftHold,proto3" json:"lift_hold,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
 	Actor         string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -950,10 +991,12 @@ func (x *SyncEnvironmentRequest) GetActor() string {
 	return ""
 }
 
+// SyncEnvironmentResponse identifies the requested poll. It may not have run yet.
 type SyncEnvironmentResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The poll to wait for: done when the environment's poll generation reaches it.
-	Generation    uint64 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
+	// The poll has ended once WatchEnvironmentsResponse.poll_generation is at least this.
+	Generation uint64 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
+	// The Raft log index that the response reflects.
 	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1003,15 +1046,21 @@ func (x *SyncEnvironmentResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// PauseEnvironmentRequest says what to pause, why and for how long.
 type PauseEnvironmentRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	// Every environment, present and future.
-	All           bool                   `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Until         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
-	Actor         string                 `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment's name. Required, but must be empty if all is set.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// Pause every environment, including those that are added later.
+	All bool `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Required.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// When the pause ends automatically, which must be in the future. Absent: it lasts until somebody resumes.
+	Until *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Actor         string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1088,10 +1137,13 @@ func (x *PauseEnvironmentRequest) GetActor() string {
 	return ""
 }
 
+// PauseEnvironmentResponse confirms a pause.
 type PauseEnvironmentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment afterwards. Absent if the request has all.
+	Environment *Environment `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1140,13 +1192,19 @@ func (x *PauseEnvironmentResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// ResumeEnvironmentRequest says which pause to end.
 type ResumeEnvironmentRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	All         bool                   `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
-	Reason      string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor       string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment's name. Required, but must be empty if all is set.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// End the pause of all environments. Pauses of single environments stay.
+	All bool `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Optional.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Actor string `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
 	// End the pauses of other people too. Without it, only the caller's own pause ends, and one that nobody owns.
 	Force         bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1225,10 +1283,13 @@ func (x *ResumeEnvironmentRequest) GetForce() bool {
 	return false
 }
 
+// ResumeEnvironmentResponse says which pauses have ended, and which remain.
 type ResumeEnvironmentResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Environment  *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment afterwards. Absent if the request has all.
+	Environment *Environment `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The people whose pauses the call has ended.
 	EndedPausesOf []string `protobuf:"bytes,3,rep,name=ended_pauses_of,json=endedPausesOf,proto3" json:"ended_pauses_of,omitempty"`
 	// The pause of all environments, if there is one.
@@ -1432,6 +1493,7 @@ func (x *RepublishEnvironmentResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// EndHoldRequest names the layers whose holds end.
 type EndHoldRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Makes the call idempotent. Empty: the server generates one.
@@ -1440,7 +1502,7 @@ type EndHoldRequest struct {
 	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	// The layers, as in LayerHold.layer. Each must be on hold.
 	Layers []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
-	// Why the holds end, for the audit log.
+	// Why, for the audit log, in up to 4,096 bytes. Required.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Who decides, for callers without credentials.
 	Approver      string `protobuf:"bytes,5,opt,name=approver,proto3" json:"approver,omitempty"`
@@ -1513,6 +1575,7 @@ func (x *EndHoldRequest) GetApprover() string {
 	return ""
 }
 
+// EndHoldResponse has the environment after the decision.
 type EndHoldResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The environment afterwards. Its layer_holds still have the layers for which more people are needed.
@@ -1567,19 +1630,24 @@ func (x *EndHoldResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// ImportEnvironmentRequest has the history from one state file of Honua.Server.
 type ImportEnvironmentRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	// The file's name and SHA-256 in lower-case hexadecimal; they go on record.
-	Source       string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment's name. Required.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The file's name, for the audit log.
+	Source string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	// The file's SHA-256 in lower-case hexadecimal, for the audit log.
 	SourceDigest string `protobuf:"bytes,4,opt,name=source_digest,json=sourceDigest,proto3" json:"source_digest,omitempty"`
 	// The commit that the file calls deployed; it goes on record, nothing else.
 	DeployedCommit string `protobuf:"bytes,5,opt,name=deployed_commit,json=deployedCommit,proto3" json:"deployed_commit,omitempty"`
 	// The newest first, at most 500. Of these fields are read: id, commit, branch,
 	// author, message, state, started_at, completed_at, initiated_by, error_message.
-	Deployments   []*Deployment `protobuf:"bytes,6,rep,name=deployments,proto3" json:"deployments,omitempty"`
-	Actor         string        `protobuf:"bytes,7,opt,name=actor,proto3" json:"actor,omitempty"`
+	Deployments []*Deployment `protobuf:"bytes,6,rep,name=deployments,proto3" json:"deployments,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Actor         string `protobuf:"bytes,7,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1663,12 +1731,15 @@ func (x *ImportEnvironmentRequest) GetActor() string {
 	return ""
 }
 
+// ImportEnvironmentResponse says how much was imported.
 type ImportEnvironmentResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many records are new; the others were on record, or beyond the history limit.
-	Imported      uint32       `protobuf:"varint,1,opt,name=imported,proto3" json:"imported,omitempty"`
-	Environment   *Environment `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	AppliedIndex  uint64       `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	Imported uint32 `protobuf:"varint,1,opt,name=imported,proto3" json:"imported,omitempty"`
+	// The environment afterwards.
+	Environment *Environment `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1724,9 +1795,10 @@ func (x *ImportEnvironmentResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// WatchEnvironmentsRequest selects the environments to watch, and where to begin.
 type WatchEnvironmentsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty: all of them.
+	// Only this environment. Empty: all that the caller may view.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Environments changed after this index; 0 sends all of them first.
 	AfterIndex uint64 `protobuf:"varint,2,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
@@ -1796,10 +1868,13 @@ func (x *WatchEnvironmentsRequest) GetResumeToken() string {
 	return ""
 }
 
+// WatchEnvironmentsResponse is one message of a watch: an environment's status, or a heartbeat.
 type WatchEnvironmentsResponse struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Index       uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Environment *Environment           `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The Raft log index to pass as after_index when you resume.
+	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// The environment's current status. Absent in a heartbeat.
+	Environment *Environment `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	// The newest poll that was done for it; see SyncEnvironmentResponse.
 	PollGeneration uint64 `protobuf:"varint,3,opt,name=poll_generation,json=pollGeneration,proto3" json:"poll_generation,omitempty"`
 	// The node has a quorum, and has sent every change up to index. Only resume_token is set as well.

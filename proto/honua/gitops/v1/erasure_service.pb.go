@@ -21,16 +21,21 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// EraseCapturesRequest names a layer whose deleted rows the cluster has to forget.
 type EraseCapturesRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment's name. Required.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	// The id of a layer, or the name of a captured table.
-	Layer  string `protobuf:"bytes,3,opt,name=layer,proto3" json:"layer,omitempty"`
+	Layer string `protobuf:"bytes,3,opt,name=layer,proto3" json:"layer,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Required.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Only describe the erasure.
-	DryRun bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	Actor  string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
+	DryRun bool `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Actor string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
 	// Also cover the other captured tables of the layer's database.
 	AllTables bool `protobuf:"varint,7,opt,name=all_tables,json=allTables,proto3" json:"all_tables,omitempty"`
 	// The covered materialized views were refreshed after the rows were deleted, so unchanged rows finish the erasure.
@@ -145,13 +150,16 @@ func (x *EraseCapturesRequest) GetAllEnvironments() bool {
 	return false
 }
 
+// EraseCapturesResponse says what the erasure covers, and what it does not.
 type EraseCapturesResponse struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Tables []*ErasedTable         `protobuf:"bytes,1,rep,name=tables,proto3" json:"tables,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The captured tables that it covers.
+	Tables []*ErasedTable `protobuf:"bytes,1,rep,name=tables,proto3" json:"tables,omitempty"`
 	// The environments that have a layer of the same id, and that the erasure does not cover.
 	OtherEnvironments []string `protobuf:"bytes,2,rep,name=other_environments,json=otherEnvironments,proto3" json:"other_environments,omitempty"`
 	// As in TakeCapturesResponse; 0 in a dry run.
-	Request      uint64 `protobuf:"varint,3,opt,name=request,proto3" json:"request,omitempty"`
+	Request uint64 `protobuf:"varint,3,opt,name=request,proto3" json:"request,omitempty"`
+	// The Raft log index that the response reflects.
 	AppliedIndex uint64 `protobuf:"varint,4,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The other captured tables of the database. They may have copies of the rows. Only environment and name are set.
 	NotCovered    []*ErasedTable `protobuf:"bytes,5,rep,name=not_covered,json=notCovered,proto3" json:"not_covered,omitempty"`
@@ -226,9 +234,11 @@ func (x *EraseCapturesResponse) GetNotCovered() []*ErasedTable {
 
 // ErasedTable is a captured table that an erasure covers.
 type ErasedTable struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Name        string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The table's environment.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The table's name, as in CapturedTable.name.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// The hashes of its captures. The cluster keeps a file for as long as the table has the same rows.
 	Files []string `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
 	// The table is read again.

@@ -21,6 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// GetLoginConfigRequest asks how to sign in.
 type GetLoginConfigRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -57,14 +58,16 @@ func (*GetLoginConfigRequest) Descriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_identity_service_proto_rawDescGZIP(), []int{0}
 }
 
+// GetLoginConfigResponse has what a terminal needs to sign in with OpenID Connect.
 type GetLoginConfigResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The OpenID Connect issuer; empty if nobody can sign in from a terminal.
 	Issuer string `protobuf:"bytes,1,opt,name=issuer,proto3" json:"issuer,omitempty"`
-	// The public client at the issuer. Some issuers want a secret even of such a client.
-	ClientId     string `protobuf:"bytes,2,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
+	// The id of the public client at the issuer. Empty if issuer is.
+	ClientId string `protobuf:"bytes,2,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
+	// That client's secret, which some issuers require even of a public client. Usually empty.
 	ClientSecret string `protobuf:"bytes,3,opt,name=client_secret,json=clientSecret,proto3" json:"client_secret,omitempty"`
-	// Empty: the usual ones, as far as the issuer knows them.
+	// The scopes to request. Empty: the usual ones, as far as the issuer knows them.
 	Scopes []string `protobuf:"bytes,4,rep,name=scopes,proto3" json:"scopes,omitempty"`
 	// The claims that the node reads. If the ID token lacks one, append "~" and the access
 	// token in base64url without padding, and the node asks the issuer's UserInfo endpoint.
@@ -147,6 +150,7 @@ func (x *GetLoginConfigResponse) GetCallbackPort() uint32 {
 	return 0
 }
 
+// GetIdentityRequest asks who the caller is.
 type GetIdentityRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -183,13 +187,14 @@ func (*GetIdentityRequest) Descriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_identity_service_proto_rawDescGZIP(), []int{2}
 }
 
+// GetIdentityResponse describes the caller.
 type GetIdentityResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty if callers need no credentials.
+	// The caller's identity. Empty if callers need no credentials.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// none, token, certificate, oidc, workload or node.
+	// How the caller was authenticated: none, token, certificate, oidc, workload or node.
 	Authentication string `protobuf:"bytes,2,opt,name=authentication,proto3" json:"authentication,omitempty"`
-	// Such as viewer or approver@production, sorted.
+	// The caller's roles, sorted, such as viewer or approver@production.
 	Roles []string `protobuf:"bytes,3,rep,name=roles,proto3" json:"roles,omitempty"`
 	// The groups, or the entries of Auth.Workloads, that give roles.
 	Groups []string `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`

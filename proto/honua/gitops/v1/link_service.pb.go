@@ -21,9 +21,11 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// ProbeRequest has the caller's reports.
 type ProbeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Payload       *ProbePayload          `protobuf:"bytes,1,opt,name=payload,proto3" json:"payload,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The caller's payload.
+	Payload       *ProbePayload `protobuf:"bytes,1,opt,name=payload,proto3" json:"payload,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -65,9 +67,11 @@ func (x *ProbeRequest) GetPayload() *ProbePayload {
 	return nil
 }
 
+// ProbeResponse has the peer's reports.
 type ProbeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Payload       *ProbePayload          `protobuf:"bytes,1,opt,name=payload,proto3" json:"payload,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The peer's payload.
+	Payload       *ProbePayload `protobuf:"bytes,1,opt,name=payload,proto3" json:"payload,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -111,18 +115,21 @@ func (x *ProbeResponse) GetPayload() *ProbePayload {
 
 // ProbePayload is the content of a probe, in either direction.
 type ProbePayload struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	SenderId string                 `protobuf:"bytes,1,opt,name=sender_id,json=senderId,proto3" json:"sender_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The sender's node id.
+	SenderId string `protobuf:"bytes,1,opt,name=sender_id,json=senderId,proto3" json:"sender_id,omitempty"`
 	// The sender's last recovery. Reports from another timeline are ignored.
 	RecoveryId string `protobuf:"bytes,2,opt,name=recovery_id,json=recoveryId,proto3" json:"recovery_id,omitempty"`
 	// The sender has noticed a fault, and needs fresh reports.
 	WantsReports bool `protobuf:"varint,3,opt,name=wants_reports,json=wantsReports,proto3" json:"wants_reports,omitempty"`
 	// The sender's own report, and those that it has received. Empty unless some node wants them.
 	Reports []*PeerReport `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"`
-	// The voters by the newest log that the sender knows of, and the last entry of that log.
-	Voters       []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
-	LastLogTerm  uint64   `protobuf:"varint,7,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
-	LastLogIndex uint64   `protobuf:"varint,8,opt,name=last_log_index,json=lastLogIndex,proto3" json:"last_log_index,omitempty"`
+	// The voters by the newest log that the sender knows of.
+	Voters []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
+	// The term of that log's last entry.
+	LastLogTerm uint64 `protobuf:"varint,7,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
+	// The index of that log's last entry.
+	LastLogIndex uint64 `protobuf:"varint,8,opt,name=last_log_index,json=lastLogIndex,proto3" json:"last_log_index,omitempty"`
 	// Makes the message longer than one packet, to detect a path that drops full packets.
 	Padding       []byte `protobuf:"bytes,6,opt,name=padding,proto3" json:"padding,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -217,19 +224,24 @@ func (x *ProbePayload) GetPadding() []byte {
 
 // PeerReport is a node's statement about itself. Other nodes relay it.
 type PeerReport struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's id.
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// When the node created the report, in Unix nanoseconds. Clocks differ, so compare only reports of the same node.
 	CreatedNs int64 `protobuf:"varint,2,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
 	// The age of the report when it was sent.
-	AgeMs    int64 `protobuf:"varint,3,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	AgeMs int64 `protobuf:"varint,3,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	// How long the node has been running.
 	UptimeMs int64 `protobuf:"varint,4,opt,name=uptime_ms,json=uptimeMs,proto3" json:"uptime_ms,omitempty"`
-	// The node's default environment, and the activation that it serves there.
-	Environment     string `protobuf:"bytes,5,opt,name=environment,proto3" json:"environment,omitempty"`
-	Epoch           uint64 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The node's default environment.
+	Environment string `protobuf:"bytes,5,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The epoch of the activation that it serves there.
+	Epoch uint64 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The index of that activation.
 	ActivationIndex uint64 `protobuf:"varint,7,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
 	// The node passes its readiness check.
-	Ready        bool           `protobuf:"varint,8,opt,name=ready,proto3" json:"ready,omitempty"`
+	Ready bool `protobuf:"varint,8,opt,name=ready,proto3" json:"ready,omitempty"`
+	// The ports of other nodes that the node cannot use.
 	FailingLinks []*FailingLink `protobuf:"bytes,9,rep,name=failing_links,json=failingLinks,proto3" json:"failing_links,omitempty"`
 	// If the node leads: the members that respond to Raft.
 	RaftContacts []string `protobuf:"bytes,10,rep,name=raft_contacts,json=raftContacts,proto3" json:"raft_contacts,omitempty"`
@@ -367,9 +379,11 @@ func (x *PeerReport) GetLacksEnvironment() bool {
 
 // FailingLink is a port of one node that another node cannot use.
 type FailingLink struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	FromId string                 `protobuf:"bytes,1,opt,name=from_id,json=fromId,proto3" json:"from_id,omitempty"`
-	ToId   string                 `protobuf:"bytes,2,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node that cannot connect.
+	FromId string `protobuf:"bytes,1,opt,name=from_id,json=fromId,proto3" json:"from_id,omitempty"`
+	// The node whose port it cannot use.
+	ToId string `protobuf:"bytes,2,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
 	// `raft` or `grpc`.
 	Port string `protobuf:"bytes,3,opt,name=port,proto3" json:"port,omitempty"`
 	// The port's host:port.
@@ -378,7 +392,7 @@ type FailingLink struct {
 	Step string `protobuf:"bytes,5,opt,name=step,proto3" json:"step,omitempty"`
 	// The error of that step, if it has one.
 	Error string `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
-	// How long the link has been failing.
+	// How long the link has been failing, in milliseconds.
 	DurationMs    int64 `protobuf:"varint,7,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

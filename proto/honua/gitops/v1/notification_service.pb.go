@@ -22,27 +22,36 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Notification is a target and how far its messages have come.
+// Notification is a target of notifications, with the status of its deliveries.
 type Notification struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Name         string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Type         string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
-	Environments []string               `protobuf:"bytes,3,rep,name=environments,proto3" json:"environments,omitempty"`
-	Events       []string               `protobuf:"bytes,4,rep,name=events,proto3" json:"events,omitempty"`
-	// Events that the target is still to be told of, and when the oldest of them was.
-	Waiting         uint64                 `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	WaitingSince    *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=waiting_since,json=waitingSince,proto3" json:"waiting_since,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The target's name.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// webhook, slack, teams, mail or commit-status.
+	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	// The environments whose events it gets. Empty: all.
+	Environments []string `protobuf:"bytes,3,rep,name=environments,proto3" json:"environments,omitempty"`
+	// The events that it gets, as in NotificationSettings.events.
+	Events []string `protobuf:"bytes,4,rep,name=events,proto3" json:"events,omitempty"`
+	// The number of events that have not been delivered yet.
+	Waiting uint64 `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// When the oldest of these happened. Absent if none waits.
+	WaitingSince *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=waiting_since,json=waitingSince,proto3" json:"waiting_since,omitempty"`
+	// When a message last arrived. Absent if none has.
 	LastDeliveredAt *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=last_delivered_at,json=lastDeliveredAt,proto3" json:"last_delivered_at,omitempty"`
 	// Why nothing arrives now; empty if all is well.
-	Problem      string                 `protobuf:"bytes,8,opt,name=problem,proto3" json:"problem,omitempty"`
+	Problem string `protobuf:"bytes,8,opt,name=problem,proto3" json:"problem,omitempty"`
+	// Since when deliveries fail. Absent if problem is empty.
 	ProblemSince *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=problem_since,json=problemSince,proto3" json:"problem_since,omitempty"`
 	// Events that the target refused for good, the oldest first.
 	SetAside []*SetAsideEvent `protobuf:"bytes,10,rep,name=set_aside,json=setAside,proto3" json:"set_aside,omitempty"`
-	// Messages since the target was configured.
+	// The number of messages that have arrived since the target was configured.
 	Delivered uint64 `protobuf:"varint,11,opt,name=delivered,proto3" json:"delivered,omitempty"`
-	Refused   uint64 `protobuf:"varint,12,opt,name=refused,proto3" json:"refused,omitempty"`
-	Skipped   uint64 `protobuf:"varint,13,opt,name=skipped,proto3" json:"skipped,omitempty"`
-	// Events that nobody was told of, because too many waited.
+	// The number of messages that the target has permanently refused.
+	Refused uint64 `protobuf:"varint,12,opt,name=refused,proto3" json:"refused,omitempty"`
+	// The number of messages that were given up.
+	Skipped uint64 `protobuf:"varint,13,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// The number of events that were dropped, because too many waited.
 	Dropped       uint64 `protobuf:"varint,14,opt,name=dropped,proto3" json:"dropped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -178,13 +187,19 @@ func (x *Notification) GetDropped() uint64 {
 
 // SetAsideEvent is an event that a target refused for good.
 type SetAsideEvent struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Event         string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
-	Environment   string                 `protobuf:"bytes,3,opt,name=environment,proto3" json:"environment,omitempty"`
-	DeploymentId  string                 `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	At            *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=at,proto3" json:"at,omitempty"`
-	Problem       string                 `protobuf:"bytes,6,opt,name=problem,proto3" json:"problem,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The event's id.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Its kind, such as paused.
+	Event string `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	// Its environment. Empty if it is about the whole cluster.
+	Environment string `protobuf:"bytes,3,opt,name=environment,proto3" json:"environment,omitempty"`
+	// Its deployment. Empty if it is about none.
+	DeploymentId string `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// When it happened.
+	At *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=at,proto3" json:"at,omitempty"`
+	// Why the target refused it.
+	Problem       string `protobuf:"bytes,6,opt,name=problem,proto3" json:"problem,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -261,9 +276,11 @@ func (x *SetAsideEvent) GetProblem() string {
 	return ""
 }
 
+// ListNotificationsRequest asks for the targets of notifications.
 type ListNotificationsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency   Consistency `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -305,10 +322,13 @@ func (x *ListNotificationsRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+// ListNotificationsResponse has the targets of notifications.
 type ListNotificationsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notifications []*Notification        `protobuf:"bytes,1,rep,name=notifications,proto3" json:"notifications,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The targets, except those that get events of an environment which the caller may not view.
+	Notifications []*Notification `protobuf:"bytes,1,rep,name=notifications,proto3" json:"notifications,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -357,9 +377,11 @@ func (x *ListNotificationsResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// TestNotificationRequest names the target of a test message.
 type TestNotificationRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The target's name. Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -401,6 +423,7 @@ func (x *TestNotificationRequest) GetName() string {
 	return ""
 }
 
+// TestNotificationResponse confirms that the test message has arrived.
 type TestNotificationResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node that sent the message.
@@ -446,12 +469,16 @@ func (x *TestNotificationResponse) GetNodeId() string {
 	return ""
 }
 
+// RetryNotificationRequest names the target whose events are retried.
 type RetryNotificationRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Reason    string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Who acts; has to be the credential's identity where there is one.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The target's name. Required.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Optional.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
 	Actor         string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -515,10 +542,12 @@ func (x *RetryNotificationRequest) GetActor() string {
 	return ""
 }
 
+// RetryNotificationResponse counts the events that are retried.
 type RetryNotificationResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many events are tried again.
-	Events        uint64 `protobuf:"varint,1,opt,name=events,proto3" json:"events,omitempty"`
+	Events uint64 `protobuf:"varint,1,opt,name=events,proto3" json:"events,omitempty"`
+	// The Raft log index that the response reflects.
 	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -568,12 +597,17 @@ func (x *RetryNotificationResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// SkipNotificationRequest names the target whose events are dropped.
 type SkipNotificationRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor         string                 `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The target's name. Required.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Optional.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
+	Actor         string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -636,10 +670,12 @@ func (x *SkipNotificationRequest) GetActor() string {
 	return ""
 }
 
+// SkipNotificationResponse counts the events that were dropped.
 type SkipNotificationResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many events nobody will be told of.
-	Events        uint64 `protobuf:"varint,1,opt,name=events,proto3" json:"events,omitempty"`
+	Events uint64 `protobuf:"varint,1,opt,name=events,proto3" json:"events,omitempty"`
+	// The Raft log index that the response reflects.
 	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

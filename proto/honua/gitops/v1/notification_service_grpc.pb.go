@@ -29,15 +29,16 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// NotificationService shows how far messages have come, and helps where they do not arrive. Who gets them is in the settings.
+// NotificationService shows and repairs the delivery of notifications. Their targets are in the settings.
 type NotificationServiceClient interface {
-	// ListNotifications returns the targets of messages.
+	// ListNotifications returns the targets with the status of their deliveries.
 	ListNotifications(ctx context.Context, in *ListNotificationsRequest, opts ...grpc.CallOption) (*ListNotificationsResponse, error)
-	// TestNotification has the node that answers send a test message. It fails with FAILED_PRECONDITION and the reason if that does not arrive.
+	// TestNotification sends a test message from the node that is called. If that does not arrive, it fails with
+	// FAILED_PRECONDITION and the cause.
 	TestNotification(ctx context.Context, in *TestNotificationRequest, opts ...grpc.CallOption) (*TestNotificationResponse, error)
-	// RetryNotification tries what waits for a target again at once, and what was set aside.
+	// RetryNotification immediately retries a target's waiting events, and those that it refused.
 	RetryNotification(ctx context.Context, in *RetryNotificationRequest, opts ...grpc.CallOption) (*RetryNotificationResponse, error)
-	// SkipNotification gives up what waits for a target, and what was set aside.
+	// SkipNotification drops a target's waiting events, and those that it refused.
 	SkipNotification(ctx context.Context, in *SkipNotificationRequest, opts ...grpc.CallOption) (*SkipNotificationResponse, error)
 }
 
@@ -93,15 +94,16 @@ func (c *notificationServiceClient) SkipNotification(ctx context.Context, in *Sk
 // All implementations must embed UnimplementedNotificationServiceServer
 // for forward compatibility.
 //
-// NotificationService shows how far messages have come, and helps where they do not arrive. Who gets them is in the settings.
+// NotificationService shows and repairs the delivery of notifications. Their targets are in the settings.
 type NotificationServiceServer interface {
-	// ListNotifications returns the targets of messages.
+	// ListNotifications returns the targets with the status of their deliveries.
 	ListNotifications(context.Context, *ListNotificationsRequest) (*ListNotificationsResponse, error)
-	// TestNotification has the node that answers send a test message. It fails with FAILED_PRECONDITION and the reason if that does not arrive.
+	// TestNotification sends a test message from the node that is called. If that does not arrive, it fails with
+	// FAILED_PRECONDITION and the cause.
 	TestNotification(context.Context, *TestNotificationRequest) (*TestNotificationResponse, error)
-	// RetryNotification tries what waits for a target again at once, and what was set aside.
+	// RetryNotification immediately retries a target's waiting events, and those that it refused.
 	RetryNotification(context.Context, *RetryNotificationRequest) (*RetryNotificationResponse, error)
-	// SkipNotification gives up what waits for a target, and what was set aside.
+	// SkipNotification drops a target's waiting events, and those that it refused.
 	SkipNotification(context.Context, *SkipNotificationRequest) (*SkipNotificationResponse, error)
 	mustEmbedUnimplementedNotificationServiceServer()
 }

@@ -22,38 +22,42 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Settings are cluster-wide.
+// Settings are shared by all nodes. The reference of the configuration describes the keys that they come from.
 type Settings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// May not hold a password: that is each node's own.
+	// The URL of the Git repository. It must not contain a password; each node has its own credentials.
 	RepositoryUrl string `protobuf:"bytes,1,opt,name=repository_url,json=repositoryUrl,proto3" json:"repository_url,omitempty"`
-	// At least one, sorted by name in what is read.
+	// The environments, at least one. Responses sort them by name.
 	Environments []*EnvironmentSettings `protobuf:"bytes,2,rep,name=environments,proto3" json:"environments,omitempty"`
-	// From 1 second to a day.
+	// The time between polls of Git, from one second to a day.
 	PollInterval *durationpb.Duration `protobuf:"bytes,3,opt,name=poll_interval,json=pollInterval,proto3" json:"poll_interval,omitempty"`
 	// Deployment records kept for each environment, at least 1.
 	HistoryLimit uint32 `protobuf:"varint,4,opt,name=history_limit,json=historyLimit,proto3" json:"history_limit,omitempty"`
-	// Plans and stages, and activates nothing.
+	// Plan and stage deployments, but activate none.
 	DryRun bool `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	// The limits on what is read from the repository; each above 0.
-	MaxFileBytes     int64                `protobuf:"varint,6,opt,name=max_file_bytes,json=maxFileBytes,proto3" json:"max_file_bytes,omitempty"`
-	MaxBundleBytes   int64                `protobuf:"varint,7,opt,name=max_bundle_bytes,json=maxBundleBytes,proto3" json:"max_bundle_bytes,omitempty"`
-	MaxFiles         uint32               `protobuf:"varint,8,opt,name=max_files,json=maxFiles,proto3" json:"max_files,omitempty"`
-	FetchTimeout     *durationpb.Duration `protobuf:"bytes,9,opt,name=fetch_timeout,json=fetchTimeout,proto3" json:"fetch_timeout,omitempty"`
-	FetchMemoryBytes int64                `protobuf:"varint,10,opt,name=fetch_memory_bytes,json=fetchMemoryBytes,proto3" json:"fetch_memory_bytes,omitempty"`
+	// The maximum size of one configuration file. It must be positive.
+	MaxFileBytes int64 `protobuf:"varint,6,opt,name=max_file_bytes,json=maxFileBytes,proto3" json:"max_file_bytes,omitempty"`
+	// The maximum total size of an environment's configuration files. It must be positive.
+	MaxBundleBytes int64 `protobuf:"varint,7,opt,name=max_bundle_bytes,json=maxBundleBytes,proto3" json:"max_bundle_bytes,omitempty"`
+	// The maximum number of files in an environment. It must be positive.
+	MaxFiles uint32 `protobuf:"varint,8,opt,name=max_files,json=maxFiles,proto3" json:"max_files,omitempty"`
+	// The timeout for a fetch that makes no progress. It must be positive.
+	FetchTimeout *durationpb.Duration `protobuf:"bytes,9,opt,name=fetch_timeout,json=fetchTimeout,proto3" json:"fetch_timeout,omitempty"`
+	// The memory for one fetch. It must be positive.
+	FetchMemoryBytes int64 `protobuf:"varint,10,opt,name=fetch_memory_bytes,json=fetchMemoryBytes,proto3" json:"fetch_memory_bytes,omitempty"`
 	// Name or email in Git, in lower case, to the identity of a credential.
 	Identities map[string]string `protobuf:"bytes,11,rep,name=identities,proto3" json:"identities,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Who gets messages, sorted by name in what is read. It needs the second format of the log.
+	// The targets of notifications. Responses sort them by name.
 	Notifications []*NotificationSettings `protobuf:"bytes,12,rep,name=notifications,proto3" json:"notifications,omitempty"`
-	// All data files that the cluster keeps, each counted once; 0 means the default.
+	// The maximum total size of the retained data files, without duplicates. 0 means the default of GitOps.Limits.MaxDataBytes.
 	MaxDataBytes int64 `protobuf:"varint,13,opt,name=max_data_bytes,json=maxDataBytes,proto3" json:"max_data_bytes,omitempty"`
 	// The folder of the repository that has the configuration; empty for its root.
 	Directory string `protobuf:"bytes,14,opt,name=directory,proto3" json:"directory,omitempty"`
-	// Limits one data file; 0 means the default.
+	// The maximum size of one data file. 0 means the default of GitOps.Limits.MaxDataFileBytes.
 	MaxDataFileBytes int64 `protobuf:"varint,15,opt,name=max_data_file_bytes,json=maxDataFileBytes,proto3" json:"max_data_file_bytes,omitempty"`
-	// Limits a mirror on disk; 0 means the default.
+	// The maximum disk space for the clone of one branch. 0 means 4 GiB.
 	MaxMirrorBytes int64 `protobuf:"varint,16,opt,name=max_mirror_bytes,json=maxMirrorBytes,proto3" json:"max_mirror_bytes,omitempty"`
-	// Limits what one fetch unpacks; 0 means the default.
+	// The maximum unpacked size of one fetch. 0 means 32 GiB.
 	MaxHistoryBytes int64 `protobuf:"varint,17,opt,name=max_history_bytes,json=maxHistoryBytes,proto3" json:"max_history_bytes,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -208,26 +212,38 @@ func (x *Settings) GetMaxHistoryBytes() int64 {
 	return 0
 }
 
-// NotificationSettings are a target of messages.
+// NotificationSettings describe one target of notifications. The fields url, secret and token take only references, `${NAME}`
+// or `${file:PATH}`, which the sending node resolves.
 type NotificationSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The target's unique name. Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// webhook, slack, teams, mail or commit-status.
 	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
-	// References to secrets, ${NAME} or ${file:PATH}: the node that sends looks them up. Secrets themselves are refused.
-	Url      string   `protobuf:"bytes,3,opt,name=url,proto3" json:"url,omitempty"`
-	Secret   string   `protobuf:"bytes,4,opt,name=secret,proto3" json:"secret,omitempty"`
-	Token    string   `protobuf:"bytes,5,opt,name=token,proto3" json:"token,omitempty"`
-	Channel  string   `protobuf:"bytes,6,opt,name=channel,proto3" json:"channel,omitempty"`
-	Provider string   `protobuf:"bytes,7,opt,name=provider,proto3" json:"provider,omitempty"`
-	Server   string   `protobuf:"bytes,8,opt,name=server,proto3" json:"server,omitempty"`
-	Username string   `protobuf:"bytes,9,opt,name=username,proto3" json:"username,omitempty"`
-	From     string   `protobuf:"bytes,10,opt,name=from,proto3" json:"from,omitempty"`
-	To       []string `protobuf:"bytes,11,rep,name=to,proto3" json:"to,omitempty"`
-	// Of which environments and events; empty: of all.
+	// A reference to the webhook's URL. For commit-status and for a Slack token, it is the API's URL, and empty for the default
+	// one.
+	Url string `protobuf:"bytes,3,opt,name=url,proto3" json:"url,omitempty"`
+	// A reference to the key that signs webhooks, or to the password for mail. It may be empty.
+	Secret string `protobuf:"bytes,4,opt,name=secret,proto3" json:"secret,omitempty"`
+	// A reference to Slack's bot token, or to the token that may set commit statuses. Empty for the other types.
+	Token string `protobuf:"bytes,5,opt,name=token,proto3" json:"token,omitempty"`
+	// For a Slack token: the channel, preferably by its id.
+	Channel string `protobuf:"bytes,6,opt,name=channel,proto3" json:"channel,omitempty"`
+	// For commit-status: github, gitlab, gitea or forgejo. Empty: the host's name decides.
+	Provider string `protobuf:"bytes,7,opt,name=provider,proto3" json:"provider,omitempty"`
+	// For mail: the host:port of the mail server.
+	Server string `protobuf:"bytes,8,opt,name=server,proto3" json:"server,omitempty"`
+	// For mail: the user name at the server. Empty: the e-mail address in from.
+	Username string `protobuf:"bytes,9,opt,name=username,proto3" json:"username,omitempty"`
+	// For mail: the sender.
+	From string `protobuf:"bytes,10,opt,name=from,proto3" json:"from,omitempty"`
+	// For mail: the recipients.
+	To []string `protobuf:"bytes,11,rep,name=to,proto3" json:"to,omitempty"`
+	// The environments whose events the target gets. Empty: all.
 	Environments []string `protobuf:"bytes,12,rep,name=environments,proto3" json:"environments,omitempty"`
-	Events       []string `protobuf:"bytes,13,rep,name=events,proto3" json:"events,omitempty"`
-	// resend or skip; empty: resend.
+	// The events that the target gets, such as approval or failed. Empty: all except captured, and those about nodes and Git.
+	Events []string `protobuf:"bytes,13,rep,name=events,proto3" json:"events,omitempty"`
+	// What to do if it is unknown whether a message arrived: resend or skip. Empty means resend.
 	OnUnknown     string `protobuf:"bytes,14,opt,name=on_unknown,json=onUnknown,proto3" json:"on_unknown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -361,16 +377,18 @@ func (x *NotificationSettings) GetOnUnknown() string {
 	return ""
 }
 
-// EnvironmentSettings are one environment's.
+// EnvironmentSettings describe one environment.
 type EnvironmentSettings struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Branch string                 `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's unique name. Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The branch that it follows. Empty if it follows tags.
+	Branch string `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`
 	// A deployment policy as JSON, in the words of .gitops/deployment-policy.yaml.
 	// What it leaves out has the defaults for an environment of that name; what is
 	// read leaves nothing out. The repository's policy goes before it.
 	PolicyJson string `protobuf:"bytes,3,opt,name=policy_json,json=policyJson,proto3" json:"policy_json,omitempty"`
-	// none, warn or required.
+	// Whether commits have to be signed: none, warn or required.
 	VerificationMode string `protobuf:"bytes,4,opt,name=verification_mode,json=verificationMode,proto3" json:"verification_mode,omitempty"`
 	// Every commit since the deployed one has to be signed, not the newest alone.
 	VerifyEveryCommit bool `protobuf:"varint,5,opt,name=verify_every_commit,json=verifyEveryCommit,proto3" json:"verify_every_commit,omitempty"`
@@ -452,9 +470,11 @@ func (x *EnvironmentSettings) GetTag() string {
 	return ""
 }
 
+// GetSettingsRequest asks for the shared settings.
 type GetSettingsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How fresh the response has to be. The default is linearizable, which needs a quorum.
+	Consistency   Consistency `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -496,11 +516,14 @@ func (x *GetSettingsRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+// GetSettingsResponse has the shared settings.
 type GetSettingsResponse struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Settings *Settings              `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
-	// Of the files that were followed or overruled last.
-	FileDigest    string `protobuf:"bytes,2,opt,name=file_digest,json=fileDigest,proto3" json:"file_digest,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The settings in effect.
+	Settings *Settings `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	// The digest of the shared settings in the nodes' files, when the cluster last adopted or overruled them.
+	FileDigest string `protobuf:"bytes,2,opt,name=file_digest,json=fileDigest,proto3" json:"file_digest,omitempty"`
+	// The Raft log index that the response reflects.
 	AppliedIndex  uint64 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -557,13 +580,16 @@ func (x *GetSettingsResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+// ApplySettingsRequest has the new shared settings.
 type ApplySettingsRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Settings  *Settings              `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
-	// Why, for the record.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A UUIDv7 that makes it safe to retry the change. Empty: the node generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// All settings, and not only those that change. Required.
+	Settings *Settings `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
+	// Why, for the audit log, in up to 4,096 bytes. Optional.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Who acts; has to be the credential's identity where there is one.
+	// The caller's name, if callers need no credentials. Otherwise it must be empty, or the credential's identity.
 	Actor         string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -627,11 +653,13 @@ func (x *ApplySettingsRequest) GetActor() string {
 	return ""
 }
 
+// ApplySettingsResponse has the settings after the change.
 type ApplySettingsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The settings that are now in effect.
-	Settings      *Settings `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
-	AppliedIndex  uint64    `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	Settings *Settings `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	// The Raft log index that the response reflects.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -28,8 +28,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// TokenService manages bearer tokens. The caller makes the secret and sends its
-// hash, so that no node ever holds one that it was not shown.
+// TokenService manages bearer tokens. The caller generates the secret and sends only its hash.
 type TokenServiceClient interface {
 	// CreateToken makes a token known to the cluster.
 	CreateToken(ctx context.Context, in *CreateTokenRequest, opts ...grpc.CallOption) (*CreateTokenResponse, error)
@@ -81,8 +80,7 @@ func (c *tokenServiceClient) RevokeToken(ctx context.Context, in *RevokeTokenReq
 // All implementations must embed UnimplementedTokenServiceServer
 // for forward compatibility.
 //
-// TokenService manages bearer tokens. The caller makes the secret and sends its
-// hash, so that no node ever holds one that it was not shown.
+// TokenService manages bearer tokens. The caller generates the secret and sends only its hash.
 type TokenServiceServer interface {
 	// CreateToken makes a token known to the cluster.
 	CreateToken(context.Context, *CreateTokenRequest) (*CreateTokenResponse, error)

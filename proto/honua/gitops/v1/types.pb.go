@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: honua/gitops/v1/types.proto
 
-// The values that the admin services answer with. None of them is stored or
+// The values that the admin services return. None of them is stored or
 // replicated: the state machine has its own messages (command.proto,
 // snapshot.proto), so that the API can grow without touching the log.
 
@@ -30,14 +30,22 @@ const (
 type DeploymentState int32
 
 const (
-	DeploymentState_DEPLOYMENT_STATE_UNSPECIFIED       DeploymentState = 0
-	DeploymentState_DEPLOYMENT_STATE_PENDING           DeploymentState = 1
+	// No state. It is the `from` of a deployment's first transition.
+	DeploymentState_DEPLOYMENT_STATE_UNSPECIFIED DeploymentState = 0
+	// It needs no further approval, and starts automatically. Deployment.waiting_code says what delays it.
+	DeploymentState_DEPLOYMENT_STATE_PENDING DeploymentState = 1
+	// It needs more approvals. Deployment.review says why.
 	DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL DeploymentState = 2
-	DeploymentState_DEPLOYMENT_STATE_APPLYING          DeploymentState = 3
-	DeploymentState_DEPLOYMENT_STATE_COMPLETED         DeploymentState = 4
-	DeploymentState_DEPLOYMENT_STATE_FAILED            DeploymentState = 5
-	DeploymentState_DEPLOYMENT_STATE_ROLLED_BACK       DeploymentState = 6
-	DeploymentState_DEPLOYMENT_STATE_SUPERSEDED        DeploymentState = 7
+	// The nodes are switching to its version. Deployment.phase has the step.
+	DeploymentState_DEPLOYMENT_STATE_APPLYING DeploymentState = 3
+	// Its version was activated and verified. A later deployment may have replaced it since.
+	DeploymentState_DEPLOYMENT_STATE_COMPLETED DeploymentState = 4
+	// It failed, or was rejected or cancelled. Deployment.reason_code says which.
+	DeploymentState_DEPLOYMENT_STATE_FAILED DeploymentState = 5
+	// A rollback has undone it.
+	DeploymentState_DEPLOYMENT_STATE_ROLLED_BACK DeploymentState = 6
+	// It was dropped before it started, usually for a newer commit.
+	DeploymentState_DEPLOYMENT_STATE_SUPERSEDED DeploymentState = 7
 )
 
 // Enum value maps for DeploymentState.
@@ -91,14 +99,19 @@ func (DeploymentState) EnumDescriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{0}
 }
 
-// DeploymentPhase refines Applying.
+// DeploymentPhase is the current step of a deployment, rollback or restore that is being applied.
 type DeploymentPhase int32
 
 const (
-	DeploymentPhase_DEPLOYMENT_PHASE_UNSPECIFIED  DeploymentPhase = 0
-	DeploymentPhase_DEPLOYMENT_PHASE_STAGING      DeploymentPhase = 1
-	DeploymentPhase_DEPLOYMENT_PHASE_ACTIVATING   DeploymentPhase = 2
-	DeploymentPhase_DEPLOYMENT_PHASE_VERIFYING    DeploymentPhase = 3
+	// Nothing is being applied.
+	DeploymentPhase_DEPLOYMENT_PHASE_UNSPECIFIED DeploymentPhase = 0
+	// The nodes check and prepare the version, and still serve the old one.
+	DeploymentPhase_DEPLOYMENT_PHASE_STAGING DeploymentPhase = 1
+	// The version is staged, and the cluster is about to switch to it.
+	DeploymentPhase_DEPLOYMENT_PHASE_ACTIVATING DeploymentPhase = 2
+	// The version is active, and the nodes test what they serve.
+	DeploymentPhase_DEPLOYMENT_PHASE_VERIFYING DeploymentPhase = 3
+	// The cluster is returning to an earlier version.
 	DeploymentPhase_DEPLOYMENT_PHASE_ROLLING_BACK DeploymentPhase = 4
 )
 
@@ -147,16 +160,22 @@ func (DeploymentPhase) EnumDescriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{1}
 }
 
-// Health is what is known of the configuration that is served.
+// Health says whether the version that an environment serves works.
 type Health int32
 
 const (
+	// Never returned.
 	Health_HEALTH_UNSPECIFIED Health = 0
-	Health_HEALTH_UNKNOWN     Health = 1
-	Health_HEALTH_HEALTHY     Health = 2
+	// Nothing has been deployed yet.
+	Health_HEALTH_UNKNOWN Health = 1
+	// Every available voter serves the active version without a fault.
+	Health_HEALTH_HEALTHY Health = 2
+	// A deployment or a rollback is running.
 	Health_HEALTH_PROGRESSING Health = 3
-	Health_HEALTH_DEGRADED    Health = 4
-	Health_HEALTH_UNHEALTHY   Health = 5
+	// A node cannot serve a layer, or does not serve the active version yet. The environment recovers once the cause is fixed.
+	Health_HEALTH_DEGRADED Health = 4
+	// Something broke when a version went live, or a rollback failed. This lasts until the next deployment or rollback.
+	Health_HEALTH_UNHEALTHY Health = 5
 )
 
 // Enum value maps for Health.
@@ -210,11 +229,16 @@ func (Health) EnumDescriptor() ([]byte, []int) {
 type SyncStatus int32
 
 const (
+	// Never returned.
 	SyncStatus_SYNC_STATUS_UNSPECIFIED SyncStatus = 0
-	SyncStatus_SYNC_STATUS_UNKNOWN     SyncStatus = 1
-	SyncStatus_SYNC_STATUS_SYNCED      SyncStatus = 2
+	// The cluster has not read the repository yet.
+	SyncStatus_SYNC_STATUS_UNKNOWN SyncStatus = 1
+	// The environment serves the same files as the newest commit has for it.
+	SyncStatus_SYNC_STATUS_SYNCED SyncStatus = 2
+	// Git has a change that is not served, or a commit that is still being planned.
 	SyncStatus_SYNC_STATUS_OUT_OF_SYNC SyncStatus = 3
-	SyncStatus_SYNC_STATUS_SYNCING     SyncStatus = 4
+	// A deployment is being applied.
+	SyncStatus_SYNC_STATUS_SYNCING SyncStatus = 4
 )
 
 // Enum value maps for SyncStatus.
@@ -266,11 +290,16 @@ func (SyncStatus) EnumDescriptor() ([]byte, []int) {
 type RiskLevel int32
 
 const (
+	// No risk was computed, for example because the commit is invalid.
 	RiskLevel_RISK_LEVEL_UNSPECIFIED RiskLevel = 0
-	RiskLevel_RISK_LEVEL_LOW         RiskLevel = 1
-	RiskLevel_RISK_LEVEL_MEDIUM      RiskLevel = 2
-	RiskLevel_RISK_LEVEL_HIGH        RiskLevel = 3
-	RiskLevel_RISK_LEVEL_CRITICAL    RiskLevel = 4
+	// The lowest risk, such as that of a new title.
+	RiskLevel_RISK_LEVEL_LOW RiskLevel = 1
+	// The second level. From here on, Plan.reasons explains each change.
+	RiskLevel_RISK_LEVEL_MEDIUM RiskLevel = 2
+	// The third level, such as that of an export that looks broken.
+	RiskLevel_RISK_LEVEL_HIGH RiskLevel = 3
+	// The highest risk, such as that of removing a service.
+	RiskLevel_RISK_LEVEL_CRITICAL RiskLevel = 4
 )
 
 // Enum value maps for RiskLevel.
@@ -324,9 +353,9 @@ type Consistency int32
 const (
 	// The default: linearizable.
 	Consistency_CONSISTENCY_UNSPECIFIED Consistency = 0
-	// The answer reflects every change acknowledged before the call (I8).
+	// The response reflects every change that was acknowledged before the call. This needs a quorum.
 	Consistency_CONSISTENCY_LINEARIZABLE Consistency = 1
-	// Whatever this node has applied, without asking the leader.
+	// The response has this node's local state, which may be outdated. This needs no quorum.
 	Consistency_CONSISTENCY_STALE Consistency = 2
 )
 
@@ -371,18 +400,26 @@ func (Consistency) EnumDescriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{5}
 }
 
+// CaptureState is where a capture stands.
 type CaptureState int32
 
 const (
-	CaptureState_CAPTURE_STATE_UNSPECIFIED       CaptureState = 0
-	CaptureState_CAPTURE_STATE_PENDING           CaptureState = 1
+	// Never returned.
+	CaptureState_CAPTURE_STATE_UNSPECIFIED CaptureState = 0
+	// It needs no further approval, and is published automatically. Capture.waiting_code says what delays it.
+	CaptureState_CAPTURE_STATE_PENDING CaptureState = 1
+	// It needs more approvals. Capture.approval_reasons says why.
 	CaptureState_CAPTURE_STATE_AWAITING_APPROVAL CaptureState = 2
 	// It is served, or was until a newer one.
-	CaptureState_CAPTURE_STATE_PUBLISHED   CaptureState = 3
-	CaptureState_CAPTURE_STATE_REJECTED    CaptureState = 4
-	CaptureState_CAPTURE_STATE_SUPERSEDED  CaptureState = 5
+	CaptureState_CAPTURE_STATE_PUBLISHED CaptureState = 3
+	// An approver has rejected it.
+	CaptureState_CAPTURE_STATE_REJECTED CaptureState = 4
+	// It was dropped before it was published, usually for a newer capture.
+	CaptureState_CAPTURE_STATE_SUPERSEDED CaptureState = 5
+	// It was published, and a rollback has undone that.
 	CaptureState_CAPTURE_STATE_ROLLED_BACK CaptureState = 6
-	CaptureState_CAPTURE_STATE_FAILED      CaptureState = 7
+	// It cannot be published. Capture.problems or Capture.message says why.
+	CaptureState_CAPTURE_STATE_FAILED CaptureState = 7
 )
 
 // Enum value maps for CaptureState.
@@ -436,14 +473,19 @@ func (CaptureState) EnumDescriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{6}
 }
 
-// StateTransition is one line of a deployment's history.
+// StateTransition is one entry of a deployment's history.
 type StateTransition struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          DeploymentState        `protobuf:"varint,1,opt,name=from,proto3,enum=honua.gitops.v1.DeploymentState" json:"from,omitempty"`
-	To            DeploymentState        `protobuf:"varint,2,opt,name=to,proto3,enum=honua.gitops.v1.DeploymentState" json:"to,omitempty"`
-	At            *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
-	Message       string                 `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
-	Phase         DeploymentPhase        `protobuf:"varint,5,opt,name=phase,proto3,enum=honua.gitops.v1.DeploymentPhase" json:"phase,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The state before. Unspecified in the first entry.
+	From DeploymentState `protobuf:"varint,1,opt,name=from,proto3,enum=honua.gitops.v1.DeploymentState" json:"from,omitempty"`
+	// The state afterwards. It equals `from` if only the phase changed, or if the entry is a note.
+	To DeploymentState `protobuf:"varint,2,opt,name=to,proto3,enum=honua.gitops.v1.DeploymentState" json:"to,omitempty"`
+	// When it happened.
+	At *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
+	// What happened, for display. It may be empty.
+	Message string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	// The phase that began. Unspecified if none did.
+	Phase         DeploymentPhase `protobuf:"varint,5,opt,name=phase,proto3,enum=honua.gitops.v1.DeploymentPhase" json:"phase,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -513,12 +555,15 @@ func (x *StateTransition) GetPhase() DeploymentPhase {
 	return DeploymentPhase_DEPLOYMENT_PHASE_UNSPECIFIED
 }
 
-// Approval is one decision that counted.
+// Approval is one person's approval that currently counts.
 type Approval struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Approver      string                 `protobuf:"bytes,1,opt,name=approver,proto3" json:"approver,omitempty"`
-	At            *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
-	Comment       string                 `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The identity that approved.
+	Approver string `protobuf:"bytes,1,opt,name=approver,proto3" json:"approver,omitempty"`
+	// When it was given.
+	At *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
+	// The approver's comment. It may be empty.
+	Comment       string `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -574,19 +619,26 @@ func (x *Approval) GetComment() string {
 	return ""
 }
 
-// NodeProgress is what one node has done for the deployment under way.
+// NodeProgress is one node's part in a deployment.
 type NodeProgress struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	NodeId      string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	Participant bool                   `protobuf:"varint,2,opt,name=participant,proto3" json:"participant,omitempty"`
-	Staged      bool                   `protobuf:"varint,3,opt,name=staged,proto3" json:"staged,omitempty"`
-	Rejected    bool                   `protobuf:"varint,4,opt,name=rejected,proto3" json:"rejected,omitempty"`
-	Verified    bool                   `protobuf:"varint,5,opt,name=verified,proto3" json:"verified,omitempty"`
-	Unavailable bool                   `protobuf:"varint,6,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
-	// The activation index that the node is known to serve.
-	ServedIndex uint64   `protobuf:"varint,7,opt,name=served_index,json=servedIndex,proto3" json:"served_index,omitempty"`
-	Problems    []string `protobuf:"bytes,8,rep,name=problems,proto3" json:"problems,omitempty"`
-	// How far the node has come with the data files, while it stages.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's id.
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// The node was asked to stage the version, as an available voter.
+	Participant bool `protobuf:"varint,2,opt,name=participant,proto3" json:"participant,omitempty"`
+	// The node has checked the version, and is ready to serve it.
+	Staged bool `protobuf:"varint,3,opt,name=staged,proto3" json:"staged,omitempty"`
+	// The node has refused the version; see problems.
+	Rejected bool `protobuf:"varint,4,opt,name=rejected,proto3" json:"rejected,omitempty"`
+	// The node serves the version, and has passed verification.
+	Verified bool `protobuf:"varint,5,opt,name=verified,proto3" json:"verified,omitempty"`
+	// The leader currently considers the node unavailable.
+	Unavailable bool `protobuf:"varint,6,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
+	// The activation index that the node is known to serve. 0 if it has reported none.
+	ServedIndex uint64 `protobuf:"varint,7,opt,name=served_index,json=servedIndex,proto3" json:"served_index,omitempty"`
+	// What the node found wrong during staging or verification. Empty if nothing.
+	Problems []string `protobuf:"bytes,8,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The node's progress with the data files. Absent unless it is transferring or importing them.
 	Data *DataProgress `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
 	// The node has no room for the data files, or its imports are killed. It goes on serving what it has.
 	Abstained bool `protobuf:"varint,10,opt,name=abstained,proto3" json:"abstained,omitempty"`
@@ -703,54 +755,79 @@ func (x *NodeProgress) GetLagging() bool {
 	return false
 }
 
-// Deployment is one (environment, commit, digest).
+// Deployment is the record of one commit's version in one environment. A retry continues the same record.
 type Deployment struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	Commit      string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`
-	// SHA-256 of the version, lower-case hexadecimal.
-	Digest      string                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
-	Branch      string                 `protobuf:"bytes,5,opt,name=branch,proto3" json:"branch,omitempty"`
-	Author      string                 `protobuf:"bytes,6,opt,name=author,proto3" json:"author,omitempty"`
-	Message     string                 `protobuf:"bytes,7,opt,name=message,proto3" json:"message,omitempty"`
-	State       DeploymentState        `protobuf:"varint,8,opt,name=state,proto3,enum=honua.gitops.v1.DeploymentState" json:"state,omitempty"`
-	Phase       DeploymentPhase        `protobuf:"varint,9,opt,name=phase,proto3,enum=honua.gitops.v1.DeploymentPhase" json:"phase,omitempty"`
-	Health      Health                 `protobuf:"varint,10,opt,name=health,proto3,enum=honua.gitops.v1.Health" json:"health,omitempty"`
-	SyncStatus  SyncStatus             `protobuf:"varint,11,opt,name=sync_status,json=syncStatus,proto3,enum=honua.gitops.v1.SyncStatus" json:"sync_status,omitempty"`
-	InitiatedBy string                 `protobuf:"bytes,12,opt,name=initiated_by,json=initiatedBy,proto3" json:"initiated_by,omitempty"`
-	StartedAt   *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
-	UpdatedAt   *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The unique id, such as production-20261121-143022.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The environment's name.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The full id of the commit.
+	Commit string `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`
+	// The SHA-256 of the version, in lower-case hexadecimal. It may be empty if there is no version, as in an imported record.
+	Digest string `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The branch that the environment followed, or `tag:` followed by its tag or range of versions.
+	Branch string `protobuf:"bytes,5,opt,name=branch,proto3" json:"branch,omitempty"`
+	// The name of the commit's author.
+	Author string `protobuf:"bytes,6,opt,name=author,proto3" json:"author,omitempty"`
+	// The commit's message.
+	Message string `protobuf:"bytes,7,opt,name=message,proto3" json:"message,omitempty"`
+	// The current state.
+	State DeploymentState `protobuf:"varint,8,opt,name=state,proto3,enum=honua.gitops.v1.DeploymentState" json:"state,omitempty"`
+	// The current step. Unspecified unless it is being applied.
+	Phase DeploymentPhase `protobuf:"varint,9,opt,name=phase,proto3,enum=honua.gitops.v1.DeploymentPhase" json:"phase,omitempty"`
+	// Unknown until it starts, Progressing while it is applied, Healthy or Degraded once completed, and Unhealthy if it failed or
+	// was rolled back. Environment.health has the current health.
+	Health Health `protobuf:"varint,10,opt,name=health,proto3,enum=honua.gitops.v1.Health" json:"health,omitempty"`
+	// Synced if it is Completed, Syncing while it is Applying, and otherwise OutOfSync.
+	SyncStatus SyncStatus `protobuf:"varint,11,opt,name=sync_status,json=syncStatus,proto3,enum=honua.gitops.v1.SyncStatus" json:"sync_status,omitempty"`
+	// GitWatcher if a poll created it, import for an imported record, or the identity that retried it.
+	InitiatedBy string `protobuf:"bytes,12,opt,name=initiated_by,json=initiatedBy,proto3" json:"initiated_by,omitempty"`
+	// When staging last began. Absent until the first attempt.
+	StartedAt *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
+	// The time of the newest entry in state_history.
+	UpdatedAt *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
+	// When it became Completed, Failed, RolledBack or Superseded. Absent in the other states.
 	CompletedAt *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=completed_at,json=completedAt,proto3" json:"completed_at,omitempty"`
 	// Why it failed, in words; empty otherwise.
 	ErrorMessage string `protobuf:"bytes,16,opt,name=error_message,json=errorMessage,proto3" json:"error_message,omitempty"`
 	// Why it failed, as a stable code such as `validation_failed`.
 	ReasonCode string `protobuf:"bytes,17,opt,name=reason_code,json=reasonCode,proto3" json:"reason_code,omitempty"`
-	// Every finding of the checks, `file:line:col: field: message`.
-	Problems     []string           `protobuf:"bytes,18,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The problems that made it fail, each as `file:line:column: field: message` if it has a position. Empty otherwise.
+	Problems []string `protobuf:"bytes,18,rep,name=problems,proto3" json:"problems,omitempty"`
+	// Its most recent transitions, the oldest first.
 	StateHistory []*StateTransition `protobuf:"bytes,19,rep,name=state_history,json=stateHistory,proto3" json:"state_history,omitempty"`
-	// How many times it was begun.
+	// How often staging has begun. 0 until the first time.
 	Attempts uint32 `protobuf:"varint,20,opt,name=attempts,proto3" json:"attempts,omitempty"`
 	// The activation index under which it was activated last; 0 if never.
-	ActivationIndex   uint64      `protobuf:"varint,21,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
-	Risk              RiskLevel   `protobuf:"varint,22,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
-	RequiredApprovers uint32      `protobuf:"varint,23,opt,name=required_approvers,json=requiredApprovers,proto3" json:"required_approvers,omitempty"`
-	ApprovalReasons   []string    `protobuf:"bytes,24,rep,name=approval_reasons,json=approvalReasons,proto3" json:"approval_reasons,omitempty"`
-	Approvals         []*Approval `protobuf:"bytes,25,rep,name=approvals,proto3" json:"approvals,omitempty"`
-	// Absent unless it awaits approval, and also during a gate's trial, in which the timeout does not run.
+	ActivationIndex uint64 `protobuf:"varint,21,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
+	// The risk of its plan.
+	Risk RiskLevel `protobuf:"varint,22,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
+	// How many people have to approve it, or its rollback while that awaits approval. 0 if it needs no approval.
+	RequiredApprovers uint32 `protobuf:"varint,23,opt,name=required_approvers,json=requiredApprovers,proto3" json:"required_approvers,omitempty"`
+	// The codes of the reasons in review, or just `rollback` while its rollback awaits approval. Empty if it needs no approval.
+	ApprovalReasons []string `protobuf:"bytes,24,rep,name=approval_reasons,json=approvalReasons,proto3" json:"approval_reasons,omitempty"`
+	// The approvals that count. While its rollback awaits approval, they are those of the rollback.
+	Approvals []*Approval `protobuf:"bytes,25,rep,name=approvals,proto3" json:"approvals,omitempty"`
+	// When the request for approval expires. Absent unless it awaits approval, and while it waits for its time at a gate to pass.
 	ApprovalExpiresAt *timestamppb.Timestamp `protobuf:"bytes,26,opt,name=approval_expires_at,json=approvalExpiresAt,proto3" json:"approval_expires_at,omitempty"`
-	SupersededBy      string                 `protobuf:"bytes,27,opt,name=superseded_by,json=supersededBy,proto3" json:"superseded_by,omitempty"`
-	RolledBackTo      string                 `protobuf:"bytes,28,opt,name=rolled_back_to,json=rolledBackTo,proto3" json:"rolled_back_to,omitempty"`
-	Nodes             []*NodeProgress        `protobuf:"bytes,29,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	// Digest of the policy that gates it.
-	PolicyDigest string   `protobuf:"bytes,30,opt,name=policy_digest,json=policyDigest,proto3" json:"policy_digest,omitempty"`
+	// The id of the deployment that replaced it before it started. Empty if none did.
+	SupersededBy string `protobuf:"bytes,27,opt,name=superseded_by,json=supersededBy,proto3" json:"superseded_by,omitempty"`
+	// The id of the deployment to which its rollback returned. Empty unless it was rolled back.
+	RolledBackTo string `protobuf:"bytes,28,opt,name=rolled_back_to,json=rolledBackTo,proto3" json:"rolled_back_to,omitempty"`
+	// The progress of each node. Empty if no attempt is on record, unless it is the environment's current or active deployment.
+	Nodes []*NodeProgress `protobuf:"bytes,29,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// The digest of the policy that decides when it may start.
+	PolicyDigest string `protobuf:"bytes,30,opt,name=policy_digest,json=policyDigest,proto3" json:"policy_digest,omitempty"`
+	// The entries of contributions, each as `Name <email> (role)`.
 	Contributors []string `protobuf:"bytes,31,rep,name=contributors,proto3" json:"contributors,omitempty"`
-	// The commit was deployed before the branch was rewritten.
-	Rewritten      bool   `protobuf:"varint,32,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
+	// The branch was rewritten since the served commit, for example by a force push.
+	Rewritten bool `protobuf:"varint,32,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
+	// The Environment.synced_commit against which its plan was computed. Empty for an environment's first deployment.
 	PreviousCommit string `protobuf:"bytes,33,opt,name=previous_commit,json=previousCommit,proto3" json:"previous_commit,omitempty"`
-	// The commits that the rewritten branch lost, the newest first: id and first line of the message.
+	// The commits that the rewritten branch lost, the newest first, each as its id, a space and its subject.
 	RewrittenAway []string `protobuf:"bytes,34,rep,name=rewritten_away,json=rewrittenAway,proto3" json:"rewritten_away,omitempty"`
-	// Another program's record; it has no version and cannot be rolled back to.
+	// The record comes from ImportEnvironment. It has no version, so no rollback can return to it.
 	Imported bool `protobuf:"varint,35,opt,name=imported,proto3" json:"imported,omitempty"`
 	// Why the deployment is Pending, as a stable code: paused, frozen, window, dry_run, turn, stale_plan, ancestry_unknown,
 	// gate (another environment has to serve the commit first) or gate_closed (that environment needs manual action).
@@ -764,7 +841,7 @@ type Deployment struct {
 	Signature *CommitSignature `protobuf:"bytes,39,opt,name=signature,proto3" json:"signature,omitempty"`
 	// The history is too long to name everybody who contributed.
 	ContributorsUnknown bool `protobuf:"varint,40,opt,name=contributors_unknown,json=contributorsUnknown,proto3" json:"contributors_unknown,omitempty"`
-	// The contributors with the commits that make them one. Contributors has the same people as text.
+	// The people who contributed to its commits.
 	Contributions []*Contribution `protobuf:"bytes,41,rep,name=contributions,proto3" json:"contributions,omitempty"`
 	// The tag that named the commit, if the environment follows tags.
 	Tag string `protobuf:"bytes,42,opt,name=tag,proto3" json:"tag,omitempty"`
@@ -1251,22 +1328,25 @@ func (x *ApprovalReason) GetExplicit() bool {
 	return false
 }
 
-// GateStatus says what the environment at a gate has made of the changes of a deployment. The lists name layers and other
-// parts of the configuration, 100 at most.
+// GateStatus says how a deployment's changes have fared in the environment that has to serve them first. Its lists name layers
+// and other parts of the configuration, 100 at most.
 type GateStatus struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Tried       []string               `protobuf:"bytes,2,rep,name=tried,proto3" json:"tried,omitempty"`
-	Untried     []string               `protobuf:"bytes,3,rep,name=untried,proto3" json:"untried,omitempty"`
-	// Changed again there before the time was over.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment that has to serve the changes first, such as staging.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The changes that it has served for long enough.
+	Tried []string `protobuf:"bytes,2,rep,name=tried,proto3" json:"tried,omitempty"`
+	// The changes that it has not yet served for long enough.
+	Untried []string `protobuf:"bytes,3,rep,name=untried,proto3" json:"untried,omitempty"`
+	// The changes that a later commit replaced there before their time was over.
 	Replaced []string `protobuf:"bytes,4,rep,name=replaced,proto3" json:"replaced,omitempty"`
-	// Rolled back or refused there.
+	// The changes that were rolled back or refused there.
 	Rejected []string `protobuf:"bytes,5,rep,name=rejected,proto3" json:"rejected,omitempty"`
-	// The deployments that replaced something.
+	// The ids of the deployments that replaced them.
 	ReplacedBy []string `protobuf:"bytes,6,rep,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"`
 	// What it waits for there, in words; empty if the gate is open.
 	WaitingFor string `protobuf:"bytes,7,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
-	// What an approver has to know of all this, in words.
+	// What an approver should know about the gate, for display. It may be empty.
 	Warnings []string `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The kind of wait, as in Deployment.waiting_code: gate or gate_closed; empty if the gate is open.
 	WaitingCode string `protobuf:"bytes,9,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
@@ -1645,8 +1725,10 @@ func (x *WithheldLayer) GetColumns() []string {
 // Contribution says how a person contributed to a deployment.
 type Contribution struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Email string                 `protobuf:"bytes,2,opt,name=email,proto3" json:"email,omitempty"`
+	// The person's name in Git.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The person's e-mail address in Git.
+	Email string `protobuf:"bytes,2,opt,name=email,proto3" json:"email,omitempty"`
 	// author, committer, co-author or signer.
 	Role string `protobuf:"bytes,3,opt,name=role,proto3" json:"role,omitempty"`
 	// The newest commit of this person that changes the environment; empty in records of earlier formats.
@@ -1730,10 +1812,11 @@ type CommitSignature struct {
 	Status string `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
 	// The commit that it is about: the deployment's, or the newest that is not good.
 	Commit string `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
-	// Who signed.
+	// The signer's name. Empty if it is unknown.
 	Signer string `protobuf:"bytes,3,opt,name=signer,proto3" json:"signer,omitempty"`
-	// The fingerprint of the key.
-	Key           string `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	// The fingerprint of the signing key. Empty if the commit is unsigned.
+	Key string `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	// More about the status, for display. It may be empty.
 	Detail        string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1804,18 +1887,27 @@ func (x *CommitSignature) GetDetail() string {
 	return ""
 }
 
-// Activation is one entry of the list of what an environment served.
+// Activation is one switch of an environment to a version.
 type Activation struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
-	DeploymentId  string                 `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	Commit        string                 `protobuf:"bytes,5,opt,name=commit,proto3" json:"commit,omitempty"`
-	Digest        string                 `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`
-	At            *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=at,proto3" json:"at,omitempty"`
-	Reason        string                 `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor         string                 `protobuf:"bytes,9,opt,name=actor,proto3" json:"actor,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The activation index, which counts the environment's activations from 1, and never decreases.
+	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// The cluster's epoch at that time; see GetStatusResponse.epoch.
+	Epoch uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// deploy, rollback or restore.
+	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The deployment whose version was activated.
+	DeploymentId string `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// The full id of that deployment's commit.
+	Commit string `protobuf:"bytes,5,opt,name=commit,proto3" json:"commit,omitempty"`
+	// The SHA-256 of the version, in lower-case hexadecimal.
+	Digest string `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`
+	// When the cluster decided to switch.
+	At *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=at,proto3" json:"at,omitempty"`
+	// Why it happened, as in Operation.reason. It may be empty.
+	Reason string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Who caused it, as in Operation.actor.
+	Actor         string `protobuf:"bytes,9,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1913,13 +2005,18 @@ func (x *Activation) GetActor() string {
 	return ""
 }
 
-// Hold means that a version was set aside, so that polls do not propose it again.
+// Hold is a version that was set aside, so that polls do not propose it again. A hold on a layer is a LayerHold.
 type Hold struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Digest        string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
-	Commit        string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	DeploymentId  string                 `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The SHA-256 of the version, in lower-case hexadecimal.
+	Digest string `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The commit that had this version. Any other commit with the same digest is set aside too.
+	Commit string `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
+	// A stable code, such as rejected, rolled_back or validation_failed.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The deployment of that commit.
+	DeploymentId string `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// When it was set aside.
 	Since         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2003,8 +2100,9 @@ type LayerHold struct {
 	// Who refused it. It is empty for an automatic rollback.
 	Actor string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
 	// Why it was refused.
-	Message string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
-	Since   *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=since,proto3" json:"since,omitempty"`
+	Message string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	// When the change was refused.
+	Since *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=since,proto3" json:"since,omitempty"`
 	// The newest commit has the layer as it is served, and that form was not refused. A later change still meets the hold.
 	Dormant bool `protobuf:"varint,7,opt,name=dormant,proto3" json:"dormant,omitempty"`
 	// Those who have asked to end the hold, while more are needed.
@@ -2099,13 +2197,16 @@ func (x *LayerHold) GetEndedBy() []string {
 	return nil
 }
 
-// Pause says that nothing new is applied, why and until when.
+// Pause keeps new deployments from starting, in one environment or in all.
 type Pause struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Reason string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor  string                 `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
-	Since  *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=since,proto3" json:"since,omitempty"`
-	// Absent: until it is resumed.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Why it was paused.
+	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Who paused it.
+	Actor string `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
+	// When the pause began.
+	Since *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=since,proto3" json:"since,omitempty"`
+	// When the pause ends automatically. Absent if it lasts until somebody resumes.
 	Until *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=until,proto3" json:"until,omitempty"`
 	// The pauses of other people. None of them ends later than this one.
 	Others        []*Pause `protobuf:"bytes,5,rep,name=others,proto3" json:"others,omitempty"`
@@ -2178,37 +2279,58 @@ func (x *Pause) GetOthers() []*Pause {
 	return nil
 }
 
-// Environment is what one environment serves and is asked to serve.
+// Environment is the status of one environment: what it serves, and what waits.
 type Environment struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Name           string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Branch         string                 `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`
-	DeployedCommit string                 `protobuf:"bytes,3,opt,name=deployed_commit,json=deployedCommit,proto3" json:"deployed_commit,omitempty"`
-	LatestCommit   string                 `protobuf:"bytes,4,opt,name=latest_commit,json=latestCommit,proto3" json:"latest_commit,omitempty"`
-	// The newest commit known to have exactly the deployed version.
-	SyncedCommit               string                 `protobuf:"bytes,5,opt,name=synced_commit,json=syncedCommit,proto3" json:"synced_commit,omitempty"`
-	ActiveDigest               string                 `protobuf:"bytes,6,opt,name=active_digest,json=activeDigest,proto3" json:"active_digest,omitempty"`
-	ActivationIndex            uint64                 `protobuf:"varint,7,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
-	ActiveDeploymentId         string                 `protobuf:"bytes,8,opt,name=active_deployment_id,json=activeDeploymentId,proto3" json:"active_deployment_id,omitempty"`
-	CurrentDeployment          *Deployment            `protobuf:"bytes,9,opt,name=current_deployment,json=currentDeployment,proto3" json:"current_deployment,omitempty"`
-	LastSuccessfulDeploymentId string                 `protobuf:"bytes,10,opt,name=last_successful_deployment_id,json=lastSuccessfulDeploymentId,proto3" json:"last_successful_deployment_id,omitempty"`
-	Health                     Health                 `protobuf:"varint,11,opt,name=health,proto3,enum=honua.gitops.v1.Health" json:"health,omitempty"`
-	HealthMessage              string                 `protobuf:"bytes,12,opt,name=health_message,json=healthMessage,proto3" json:"health_message,omitempty"`
-	SyncStatus                 SyncStatus             `protobuf:"varint,13,opt,name=sync_status,json=syncStatus,proto3,enum=honua.gitops.v1.SyncStatus" json:"sync_status,omitempty"`
-	LastUpdated                *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=last_updated,json=lastUpdated,proto3" json:"last_updated,omitempty"`
-	Pause                      *Pause                 `protobuf:"bytes,15,opt,name=pause,proto3" json:"pause,omitempty"`
-	Holds                      []*Hold                `protobuf:"bytes,16,rep,name=holds,proto3" json:"holds,omitempty"`
-	Sequence                   uint64                 `protobuf:"varint,17,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Reconciliations            uint64                 `protobuf:"varint,18,opt,name=reconciliations,proto3" json:"reconciliations,omitempty"`
-	ReconciliationFailures     uint64                 `protobuf:"varint,19,opt,name=reconciliation_failures,json=reconciliationFailures,proto3" json:"reconciliation_failures,omitempty"`
-	ServedBy                   []*ServedBy            `protobuf:"bytes,20,rep,name=served_by,json=servedBy,proto3" json:"served_by,omitempty"`
-	PolicyDigest               string                 `protobuf:"bytes,21,opt,name=policy_digest,json=policyDigest,proto3" json:"policy_digest,omitempty"`
-	PollError                  string                 `protobuf:"bytes,22,opt,name=poll_error,json=pollError,proto3" json:"poll_error,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name, such as production.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The branch that it follows, or `tag:` followed by its tag or range of versions.
+	Branch string `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`
+	// The commit of the active deployment. The CLI shows this one as served. Empty until the first activation.
+	DeployedCommit string `protobuf:"bytes,3,opt,name=deployed_commit,json=deployedCommit,proto3" json:"deployed_commit,omitempty"`
+	// The newest commit that the leader has read and planned. Empty until the first successful poll.
+	LatestCommit string `protobuf:"bytes,4,opt,name=latest_commit,json=latestCommit,proto3" json:"latest_commit,omitempty"`
+	// The newest commit that is known to have the same files as deployed_commit. Empty until the first activation.
+	SyncedCommit string `protobuf:"bytes,5,opt,name=synced_commit,json=syncedCommit,proto3" json:"synced_commit,omitempty"`
+	// The SHA-256 of the active version, in lower-case hexadecimal. Empty until the first activation.
+	ActiveDigest string `protobuf:"bytes,6,opt,name=active_digest,json=activeDigest,proto3" json:"active_digest,omitempty"`
+	// The index of the current activation. 0 until the first one.
+	ActivationIndex uint64 `protobuf:"varint,7,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
+	// The deployment whose version is served. Empty until the first activation.
+	ActiveDeploymentId string `protobuf:"bytes,8,opt,name=active_deployment_id,json=activeDeploymentId,proto3" json:"active_deployment_id,omitempty"`
+	// The deployment that was most recently created, started or ended. It need not be the active one. Absent if there is none.
+	CurrentDeployment *Deployment `protobuf:"bytes,9,opt,name=current_deployment,json=currentDeployment,proto3" json:"current_deployment,omitempty"`
+	// The deployment that completed last, or to which a rollback returned since. Empty if there is none.
+	LastSuccessfulDeploymentId string `protobuf:"bytes,10,opt,name=last_successful_deployment_id,json=lastSuccessfulDeploymentId,proto3" json:"last_successful_deployment_id,omitempty"`
+	// Whether the active version works.
+	Health Health `protobuf:"varint,11,opt,name=health,proto3,enum=honua.gitops.v1.Health" json:"health,omitempty"`
+	// The cause of the health, for display. It may be empty.
+	HealthMessage string `protobuf:"bytes,12,opt,name=health_message,json=healthMessage,proto3" json:"health_message,omitempty"`
+	// Whether the active version is that of the newest commit.
+	SyncStatus SyncStatus `protobuf:"varint,13,opt,name=sync_status,json=syncStatus,proto3,enum=honua.gitops.v1.SyncStatus" json:"sync_status,omitempty"`
+	// The time of the last successful poll on record. Absent before the first one.
+	LastUpdated *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=last_updated,json=lastUpdated,proto3" json:"last_updated,omitempty"`
+	// The environment's own pause. Absent if it has none. A pause of all environments is in the response's field freeze.
+	Pause *Pause `protobuf:"bytes,15,opt,name=pause,proto3" json:"pause,omitempty"`
+	// The versions that are set aside.
+	Holds []*Hold `protobuf:"bytes,16,rep,name=holds,proto3" json:"holds,omitempty"`
+	// A counter that grows with each decision about the environment.
+	Sequence uint64 `protobuf:"varint,17,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// The number of recorded successful polls, plus that of deployments that were created or retried.
+	Reconciliations uint64 `protobuf:"varint,18,opt,name=reconciliations,proto3" json:"reconciliations,omitempty"`
+	// The number of deployments that have failed, including those that were rolled back automatically.
+	ReconciliationFailures uint64 `protobuf:"varint,19,opt,name=reconciliation_failures,json=reconciliationFailures,proto3" json:"reconciliation_failures,omitempty"`
+	// What each node last reported that it serves.
+	ServedBy []*ServedBy `protobuf:"bytes,20,rep,name=served_by,json=servedBy,proto3" json:"served_by,omitempty"`
+	// The digest of the policy in effect.
+	PolicyDigest string `protobuf:"bytes,21,opt,name=policy_digest,json=policyDigest,proto3" json:"policy_digest,omitempty"`
+	// Why the last poll failed. Empty if it succeeded.
+	PollError string `protobuf:"bytes,22,opt,name=poll_error,json=pollError,proto3" json:"poll_error,omitempty"`
 	// A requested poll has not ended yet.
 	PollPending bool `protobuf:"varint,90,opt,name=poll_pending,json=pollPending,proto3" json:"poll_pending,omitempty"`
-	// What is on its way onto the nodes; absent if nothing is.
+	// The deployment, rollback or restore that is being applied, or a rollback that awaits approval. Absent if there is none.
 	Operation *Operation `protobuf:"bytes,23,opt,name=operation,proto3" json:"operation,omitempty"`
-	// How the operation before ended.
+	// How the previous operation ended. Absent until one has ended.
 	LastOutcome *Outcome `protobuf:"bytes,24,opt,name=last_outcome,json=lastOutcome,proto3" json:"last_outcome,omitempty"`
 	// The version of the latest commit, as far as it is known. It is not proposed if holds has this digest.
 	LatestDigest string `protobuf:"bytes,25,opt,name=latest_digest,json=latestDigest,proto3" json:"latest_digest,omitempty"`
@@ -2221,7 +2343,7 @@ type Environment struct {
 	FeedsNotice string `protobuf:"bytes,28,opt,name=feeds_notice,json=feedsNotice,proto3" json:"feeds_notice,omitempty"`
 	// The data files of a commit that are on their way to the nodes. Its deployment follows.
 	Transfer *DataTransfer `protobuf:"bytes,29,opt,name=transfer,proto3" json:"transfer,omitempty"`
-	// What people have to know about the data files that the environment keeps.
+	// Problems with the data files that the environment retains, for display. Empty if there are none.
 	DataWarnings []string `protobuf:"bytes,30,rep,name=data_warnings,json=dataWarnings,proto3" json:"data_warnings,omitempty"`
 	// The commit that the leader is fetching, importing or comparing; absent if there is none.
 	Planning *Planning `protobuf:"bytes,40,opt,name=planning,proto3" json:"planning,omitempty"`
@@ -2233,9 +2355,10 @@ type Environment struct {
 	Faults []*ServingFault `protobuf:"bytes,50,rep,name=faults,proto3" json:"faults,omitempty"`
 	// What two scheduled runs in a row found in the rows of database layers. It does not affect the health.
 	RowFindings []*RowFinding `protobuf:"bytes,51,rep,name=row_findings,json=rowFindings,proto3" json:"row_findings,omitempty"`
-	// The number of captured tables, and those among them whose capture waits or has failed.
-	CapturedTables uint32           `protobuf:"varint,60,opt,name=captured_tables,json=capturedTables,proto3" json:"captured_tables,omitempty"`
-	HeldTables     []*CapturedTable `protobuf:"bytes,61,rep,name=held_tables,json=heldTables,proto3" json:"held_tables,omitempty"`
+	// The number of tables that the active version captures.
+	CapturedTables uint32 `protobuf:"varint,60,opt,name=captured_tables,json=capturedTables,proto3" json:"captured_tables,omitempty"`
+	// The captured tables whose newest capture waits or has failed, or that cannot be read.
+	HeldTables []*CapturedTable `protobuf:"bytes,61,rep,name=held_tables,json=heldTables,proto3" json:"held_tables,omitempty"`
 	// The deployment to which a rollback goes by default; empty if there is none.
 	RollbackTargetId string `protobuf:"bytes,62,opt,name=rollback_target_id,json=rollbackTargetId,proto3" json:"rollback_target_id,omitempty"`
 	// Every layer is private, because the active version does not set Ogc.Access, and the environment's default is private.
@@ -2667,12 +2790,14 @@ func (x *EffectivePolicy) GetRetained() bool {
 
 // Planning is the leader's work on a commit that has no deployment yet.
 type Planning struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Commit string                 `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The full id of the commit.
+	Commit string `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
 	// queued, fetch, import, compare, transfer or gate.
 	Step string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
-	// The progress of the step in bytes; 0 if unknown.
-	DoneBytes  int64 `protobuf:"varint,3,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
+	// The bytes that the step has processed. 0 if that is unknown.
+	DoneBytes int64 `protobuf:"varint,3,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
+	// The bytes that the step has to process. 0 if that is unknown.
 	TotalBytes int64 `protobuf:"varint,4,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
 	// When the work on this commit was first reported.
 	Since *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
@@ -2763,27 +2888,35 @@ func (x *Planning) GetNewerHead() string {
 	return ""
 }
 
-// Operation is one version on its way onto the nodes.
+// Operation is a deployment, rollback or restore that is being applied.
 type Operation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The Raft log index at which it began, which identifies it.
+	Id uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	// deploy, rollback or restore.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
-	// The deployment that is deployed, or rolled away from.
+	// The deployment that is being deployed, or that the rollback undoes.
 	DeploymentId string `protobuf:"bytes,3,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
 	// The deployment whose version is activated.
-	TargetId string          `protobuf:"bytes,4,opt,name=target_id,json=targetId,proto3" json:"target_id,omitempty"`
-	Phase    DeploymentPhase `protobuf:"varint,5,opt,name=phase,proto3,enum=honua.gitops.v1.DeploymentPhase" json:"phase,omitempty"`
-	// A rollback that the policy wants approved first.
-	AwaitingApproval bool                   `protobuf:"varint,6,opt,name=awaiting_approval,json=awaitingApproval,proto3" json:"awaiting_approval,omitempty"`
-	Approvals        []*Approval            `protobuf:"bytes,7,rep,name=approvals,proto3" json:"approvals,omitempty"`
-	Automatic        bool                   `protobuf:"varint,8,opt,name=automatic,proto3" json:"automatic,omitempty"`
-	Actor            string                 `protobuf:"bytes,9,opt,name=actor,proto3" json:"actor,omitempty"`
-	Reason           string                 `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
-	BegunAt          *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=begun_at,json=begunAt,proto3" json:"begun_at,omitempty"`
-	Deadline         *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=deadline,proto3" json:"deadline,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	TargetId string `protobuf:"bytes,4,opt,name=target_id,json=targetId,proto3" json:"target_id,omitempty"`
+	// The current step.
+	Phase DeploymentPhase `protobuf:"varint,5,opt,name=phase,proto3,enum=honua.gitops.v1.DeploymentPhase" json:"phase,omitempty"`
+	// It is a rollback that the policy requires to be approved first.
+	AwaitingApproval bool `protobuf:"varint,6,opt,name=awaiting_approval,json=awaitingApproval,proto3" json:"awaiting_approval,omitempty"`
+	// The approvals that such a rollback has so far.
+	Approvals []*Approval `protobuf:"bytes,7,rep,name=approvals,proto3" json:"approvals,omitempty"`
+	// It is a rollback that the cluster started, because verification failed.
+	Automatic bool `protobuf:"varint,8,opt,name=automatic,proto3" json:"automatic,omitempty"`
+	// Who started it.
+	Actor string `protobuf:"bytes,9,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Why it was started, such as the reason of a rollback. It may be empty.
+	Reason string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
+	// When it began.
+	BegunAt *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=begun_at,json=begunAt,proto3" json:"begun_at,omitempty"`
+	// When the current phase, or the request for approval, times out. Absent if no timeout is running.
+	Deadline      *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Operation) Reset() {
@@ -2902,13 +3035,20 @@ func (x *Operation) GetDeadline() *timestamppb.Timestamp {
 
 // Outcome is how an operation ended.
 type Outcome struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	OperationId   uint64                 `protobuf:"varint,1,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
-	DeploymentId  string                 `protobuf:"bytes,3,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	TargetId      string                 `protobuf:"bytes,4,opt,name=target_id,json=targetId,proto3" json:"target_id,omitempty"`
-	Ok            bool                   `protobuf:"varint,5,opt,name=ok,proto3" json:"ok,omitempty"`
-	Message       string                 `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the operation.
+	OperationId uint64 `protobuf:"varint,1,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
+	// deploy, rollback or restore.
+	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The deployment that was to be deployed or undone.
+	DeploymentId string `protobuf:"bytes,3,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// The deployment whose version was to be activated.
+	TargetId string `protobuf:"bytes,4,opt,name=target_id,json=targetId,proto3" json:"target_id,omitempty"`
+	// The operation succeeded.
+	Ok bool `protobuf:"varint,5,opt,name=ok,proto3" json:"ok,omitempty"`
+	// The result, or why it failed, for display. It may be empty.
+	Message string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	// When it ended.
 	At            *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=at,proto3" json:"at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2995,13 +3135,19 @@ func (x *Outcome) GetAt() *timestamppb.Timestamp {
 
 // ServedBy is what one node is known to serve of an environment.
 type ServedBy struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	NodeId          string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	ActivationIndex uint64                 `protobuf:"varint,2,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
-	Digest          string                 `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
-	Available       bool                   `protobuf:"varint,4,opt,name=available,proto3" json:"available,omitempty"`
-	Message         string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
-	Environment     string                 `protobuf:"bytes,6,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's id.
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// The activation that the node last reported. 0 if it has reported none.
+	ActivationIndex uint64 `protobuf:"varint,2,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
+	// The SHA-256 of that version, in lower-case hexadecimal. Empty if it has reported none.
+	Digest string `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The leader considers the node available. Otherwise the report may be outdated.
+	Available bool `protobuf:"varint,4,opt,name=available,proto3" json:"available,omitempty"`
+	// What is wrong with the environment on this node. Empty if nothing is.
+	Message string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	// The environment's name.
+	Environment string `protobuf:"bytes,6,opt,name=environment,proto3" json:"environment,omitempty"`
 	// The commit whose version it is; empty if that is not known any more.
 	Commit        string `protobuf:"bytes,7,opt,name=commit,proto3" json:"commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3093,9 +3239,10 @@ type DriftFinding struct {
 	// content, catalog, file or source.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The layer or the file that differs.
-	Object  string `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`
+	Object string `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`
+	// How it differs, for display.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	// It was put right on the spot.
+	// The node has already repaired it.
 	Corrected     bool `protobuf:"varint,4,opt,name=corrected,proto3" json:"corrected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3159,19 +3306,26 @@ func (x *DriftFinding) GetCorrected() bool {
 	return false
 }
 
-// PlanChange is one line of a plan.
+// PlanChange is one thing that a plan adds, modifies or removes.
 type PlanChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Layer, Service, DataSource, File, Setting or Policy.
-	Kind     string   `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	Id       string   `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Service  string   `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
-	File     string   `protobuf:"bytes,4,opt,name=file,proto3" json:"file,omitempty"`
-	Fields   []string `protobuf:"bytes,5,rep,name=fields,proto3" json:"fields,omitempty"`
-	Breaking bool     `protobuf:"varint,6,opt,name=breaking,proto3" json:"breaking,omitempty"`
-	Reasons  []string `protobuf:"bytes,7,rep,name=reasons,proto3" json:"reasons,omitempty"`
-	// Where the file says it, counted from 1; 0 for a whole file. Of what is removed: in the file before.
-	Line   uint32 `protobuf:"varint,8,opt,name=line,proto3" json:"line,omitempty"`
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// Its id. For a file it is the path, and for a setting a name such as Ogc.MaxLimit.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// The id of a layer's service. Empty for the other kinds.
+	Service string `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
+	// The path of the file that defines it.
+	File string `protobuf:"bytes,4,opt,name=file,proto3" json:"file,omitempty"`
+	// The names of the fields that change. Empty if it is added or removed.
+	Fields []string `protobuf:"bytes,5,rep,name=fields,proto3" json:"fields,omitempty"`
+	// The change can break clients.
+	Breaking bool `protobuf:"varint,6,opt,name=breaking,proto3" json:"breaking,omitempty"`
+	// Why it can break clients. Empty unless breaking is set.
+	Reasons []string `protobuf:"bytes,7,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	// The line in file, counted from 1, or 0 for a whole file. For a removal, it is the line in the old file.
+	Line uint32 `protobuf:"varint,8,opt,name=line,proto3" json:"line,omitempty"`
+	// The column in that line, counted from 1, or 0 for a whole file.
 	Column uint32 `protobuf:"varint,9,opt,name=column,proto3" json:"column,omitempty"`
 	// How the features of a layer change. It is missing if they do not, or if the layer reads no file of the repository.
 	Data *DataChange `protobuf:"bytes,10,opt,name=data,proto3" json:"data,omitempty"`
@@ -3297,12 +3451,15 @@ func (x *PlanChange) GetValues() []*FieldChange {
 	return nil
 }
 
-// A field with its two values. A value is empty if the field is not there.
+// FieldChange is a field with its old and its new value.
 type FieldChange struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Field         string                 `protobuf:"bytes,1,opt,name=field,proto3" json:"field,omitempty"`
-	Before        string                 `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
-	After         string                 `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The field's name.
+	Field string `protobuf:"bytes,1,opt,name=field,proto3" json:"field,omitempty"`
+	// The old value. Empty if the field is added.
+	Before string `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
+	// The new value. Empty if the field is removed.
+	After         string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3358,18 +3515,22 @@ func (x *FieldChange) GetAfter() string {
 	return ""
 }
 
-// How the columns change that a layer publishes.
+// ColumnChanges says how a layer's published columns change.
 type ColumnChanges struct {
-	state   protoimpl.MessageState   `protogen:"open.v1"`
-	Added   []string                 `protobuf:"bytes,1,rep,name=added,proto3" json:"added,omitempty"`
-	Removed []string                 `protobuf:"bytes,2,rep,name=removed,proto3" json:"removed,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The names of the new columns.
+	Added []string `protobuf:"bytes,1,rep,name=added,proto3" json:"added,omitempty"`
+	// The names of the columns that disappear.
+	Removed []string `protobuf:"bytes,2,rep,name=removed,proto3" json:"removed,omitempty"`
+	// The columns that keep their values under another name.
 	Renamed []*ColumnChanges_Renamed `protobuf:"bytes,3,rep,name=renamed,proto3" json:"renamed,omitempty"`
+	// The columns that get another type.
 	Retyped []*ColumnChanges_Retyped `protobuf:"bytes,4,rep,name=retyped,proto3" json:"retyped,omitempty"`
 	// The number of features that get another value, by column.
 	Changed map[string]uint64 `protobuf:"bytes,5,rep,name=changed,proto3" json:"changed,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// They lose more than half of their values.
+	// The columns that lose more than half of their values.
 	Emptied []string `protobuf:"bytes,6,rep,name=emptied,proto3" json:"emptied,omitempty"`
-	// They are new in the file, and not among the layer's properties.
+	// The columns that are new in the file, and not among the layer's properties.
 	Unpublished   []string `protobuf:"bytes,7,rep,name=unpublished,proto3" json:"unpublished,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3456,63 +3617,72 @@ func (x *ColumnChanges) GetUnpublished() []string {
 
 // DataChange says how the features of a layer change, as the layer shows them.
 type DataChange struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Added   uint64                 `protobuf:"varint,1,opt,name=added,proto3" json:"added,omitempty"`
-	Removed uint64                 `protobuf:"varint,2,opt,name=removed,proto3" json:"removed,omitempty"`
-	// They have another geometry, and maybe other properties.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of new features.
+	Added uint64 `protobuf:"varint,1,opt,name=added,proto3" json:"added,omitempty"`
+	// The number of features that disappear.
+	Removed uint64 `protobuf:"varint,2,opt,name=removed,proto3" json:"removed,omitempty"`
+	// The number of features that get another geometry, and possibly other values.
 	Moved uint64 `protobuf:"varint,3,opt,name=moved,proto3" json:"moved,omitempty"`
-	// They have other properties only.
+	// The number of features that keep their geometry, and get other values.
 	Changed uint64 `protobuf:"varint,4,opt,name=changed,proto3" json:"changed,omitempty"`
-	// The numbers of features, if they are known.
+	// The number of features before the change. Absent if it is unknown.
 	Before *uint64 `protobuf:"varint,5,opt,name=before,proto3,oneof" json:"before,omitempty"`
-	After  *uint64 `protobuf:"varint,6,opt,name=after,proto3,oneof" json:"after,omitempty"`
-	// Whether the features were compared one by one. If not, reason says why, and the first four numbers are 0.
-	Compared bool   `protobuf:"varint,7,opt,name=compared,proto3" json:"compared,omitempty"`
-	Reason   string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The boxes around the features, as west, south, east and north in degrees, if they were not compared one by one.
+	// The number of features after the change. Absent if it is unknown.
+	After *uint64 `protobuf:"varint,6,opt,name=after,proto3,oneof" json:"after,omitempty"`
+	// The features were compared one by one. Otherwise added, removed, moved and changed are 0.
+	Compared bool `protobuf:"varint,7,opt,name=compared,proto3" json:"compared,omitempty"`
+	// Why the features were not compared. Empty if they were.
+	Reason string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The old bounding box, as west, south, east and north in degrees. Empty if the features were compared one by one.
 	ExtentBefore []float64 `protobuf:"fixed64,9,rep,packed,name=extent_before,json=extentBefore,proto3" json:"extent_before,omitempty"`
-	ExtentAfter  []float64 `protobuf:"fixed64,10,rep,packed,name=extent_after,json=extentAfter,proto3" json:"extent_after,omitempty"`
+	// The new bounding box, like extent_before.
+	ExtentAfter []float64 `protobuf:"fixed64,10,rep,packed,name=extent_after,json=extentAfter,proto3" json:"extent_after,omitempty"`
 	// The least risk of a plan that removes so many features. Unspecified if the policy says nothing.
 	Risk RiskLevel `protobuf:"varint,11,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
 	// All of this in words, such as "12 added, 3 removed".
 	Summary string `protobuf:"bytes,12,opt,name=summary,proto3" json:"summary,omitempty"`
 	// The features to look at: added, removed, moved, or changed in a column that does not change nearly everywhere.
 	Edited uint64 `protobuf:"varint,13,opt,name=edited,proto3" json:"edited,omitempty"`
-	// They get another id.
+	// The number of features that get another id.
 	Renumbered uint64 `protobuf:"varint,14,opt,name=renumbered,proto3" json:"renumbered,omitempty"`
-	// Their geometry is written differently, but is the same within a millionth of a degree.
+	// The number of features whose geometry is written differently, but is the same within a millionth of a degree.
 	Rounded uint64 `protobuf:"varint,15,opt,name=rounded,proto3" json:"rounded,omitempty"`
-	// Those of moved that have no geometry any more.
+	// How many of the moved features lose their geometry.
 	LostGeometry uint64 `protobuf:"varint,16,opt,name=lost_geometry,json=lostGeometry,proto3" json:"lost_geometry,omitempty"`
 	// Missing if the columns are not known.
 	Columns *ColumnChanges `protobuf:"bytes,17,opt,name=columns,proto3" json:"columns,omitempty"`
 	// How the features were paired: id or content.
 	MatchedBy string `protobuf:"bytes,18,opt,name=matched_by,json=matchedBy,proto3" json:"matched_by,omitempty"`
-	// Those of moved that move by a tenth of the extent's diagonal or more, and the median of their ways in metres.
-	Displaced uint64  `protobuf:"varint,19,opt,name=displaced,proto3" json:"displaced,omitempty"`
-	Distance  float64 `protobuf:"fixed64,20,opt,name=distance,proto3" json:"distance,omitempty"`
-	// Those of moved that get mostly other values.
+	// How many of the moved features move by a tenth of the extent's diagonal or more.
+	Displaced uint64 `protobuf:"varint,19,opt,name=displaced,proto3" json:"displaced,omitempty"`
+	// The median distance that the displaced features move, in metres. 0 if there are none.
+	Distance float64 `protobuf:"fixed64,20,opt,name=distance,proto3" json:"distance,omitempty"`
+	// How many of the moved features also get mostly other values.
 	Replaced uint64 `protobuf:"varint,21,opt,name=replaced,proto3" json:"replaced,omitempty"`
-	// The new file says of itself that features are missing.
+	// The new file itself states that features are missing.
 	Incomplete bool `protobuf:"varint,22,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
-	// How far the moved features move, in metres.
-	MedianMove  float64 `protobuf:"fixed64,23,opt,name=median_move,json=medianMove,proto3" json:"median_move,omitempty"`
+	// The median distance that the moved features move, in metres.
+	MedianMove float64 `protobuf:"fixed64,23,opt,name=median_move,json=medianMove,proto3" json:"median_move,omitempty"`
+	// The largest distance that a feature moves, in metres.
 	LargestMove float64 `protobuf:"fixed64,24,opt,name=largest_move,json=largestMove,proto3" json:"largest_move,omitempty"`
-	// Those of added that the layer's filter hid before.
+	// How many of the added features the layer's filter hid before.
 	Revealed uint64 `protobuf:"varint,25,opt,name=revealed,proto3" json:"revealed,omitempty"`
-	// A column that would have kept the ids, if most of them change, and the features whose value in it is missing or repeated.
-	StableIdColumn string        `protobuf:"bytes,26,opt,name=stable_id_column,json=stableIdColumn,proto3" json:"stable_id_column,omitempty"`
-	StableIdGaps   uint64        `protobuf:"varint,27,opt,name=stable_id_gaps,json=stableIdGaps,proto3" json:"stable_id_gaps,omitempty"`
-	Signs          []*ExportSign `protobuf:"bytes,28,rep,name=signs,proto3" json:"signs,omitempty"`
+	// A column that would have kept the ids stable. Empty unless most ids change, and there is such a column.
+	StableIdColumn string `protobuf:"bytes,26,opt,name=stable_id_column,json=stableIdColumn,proto3" json:"stable_id_column,omitempty"`
+	// The number of features whose value in stable_id_column is missing or repeated.
+	StableIdGaps uint64 `protobuf:"varint,27,opt,name=stable_id_gaps,json=stableIdGaps,proto3" json:"stable_id_gaps,omitempty"`
+	// The evidence that the export is broken. Empty if there is none.
+	Signs []*ExportSign `protobuf:"bytes,28,rep,name=signs,proto3" json:"signs,omitempty"`
 	// When before and after were read from a database; absent for files.
 	ProfiledAt *timestamppb.Timestamp `protobuf:"bytes,29,opt,name=profiled_at,json=profiledAt,proto3" json:"profiled_at,omitempty"`
-	// They ignore the layer's filter.
+	// The numbers before and after ignore the layer's filter.
 	WholeTable bool `protobuf:"varint,30,opt,name=whole_table,json=wholeTable,proto3" json:"whole_table,omitempty"`
-	// One of them is the database's estimate.
+	// One of the numbers before and after is the database's estimate.
 	Estimated bool `protobuf:"varint,31,opt,name=estimated,proto3" json:"estimated,omitempty"`
-	// Those of moved whose line or polygon gets another shape.
+	// How many of the moved features are lines or polygons that get another shape.
 	Reshaped uint64 `protobuf:"varint,50,opt,name=reshaped,proto3" json:"reshaped,omitempty"`
-	// Those of moved that had no geometry before.
+	// How many of the moved features had no geometry before.
 	GainedGeometry uint64 `protobuf:"varint,51,opt,name=gained_geometry,json=gainedGeometry,proto3" json:"gained_geometry,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3783,7 +3953,8 @@ func (x *DataChange) GetGainedGeometry() uint64 {
 type ExportSign struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of the codes that a layer can list in expectedChanges, such as outliers.
-	Code    string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// What was found, for display.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// raised if it makes the risk High, expected if the layer expects it, or warning until the upgrade is finished.
 	Status string `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
@@ -3860,19 +4031,30 @@ func (x *ExportSign) GetColumn() string {
 	return ""
 }
 
-// Plan is the difference between what is deployed and what is asked for.
+// Plan lists what a deployment, rollback or capture changes, and the risk of that.
 type Plan struct {
-	state                    protoimpl.MessageState `protogen:"open.v1"`
-	Environment              string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	FromCommit               string                 `protobuf:"bytes,2,opt,name=from_commit,json=fromCommit,proto3" json:"from_commit,omitempty"`
-	ToCommit                 string                 `protobuf:"bytes,3,opt,name=to_commit,json=toCommit,proto3" json:"to_commit,omitempty"`
-	Risk                     RiskLevel              `protobuf:"varint,4,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
-	Added                    []*PlanChange          `protobuf:"bytes,5,rep,name=added,proto3" json:"added,omitempty"`
-	Modified                 []*PlanChange          `protobuf:"bytes,6,rep,name=modified,proto3" json:"modified,omitempty"`
-	Removed                  []*PlanChange          `protobuf:"bytes,7,rep,name=removed,proto3" json:"removed,omitempty"`
-	Migrations               []string               `protobuf:"bytes,8,rep,name=migrations,proto3" json:"migrations,omitempty"`
-	Breaking                 []string               `protobuf:"bytes,9,rep,name=breaking,proto3" json:"breaking,omitempty"`
-	EstimatedDurationSeconds uint64                 `protobuf:"varint,10,opt,name=estimated_duration_seconds,json=estimatedDurationSeconds,proto3" json:"estimated_duration_seconds,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's name.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// A commit with the files before the change. Empty for an environment's first deployment.
+	FromCommit string `protobuf:"bytes,2,opt,name=from_commit,json=fromCommit,proto3" json:"from_commit,omitempty"`
+	// The commit after the change.
+	ToCommit string `protobuf:"bytes,3,opt,name=to_commit,json=toCommit,proto3" json:"to_commit,omitempty"`
+	// The highest risk of any change.
+	Risk RiskLevel `protobuf:"varint,4,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
+	// The layers, services, data sources and other items that are new.
+	Added []*PlanChange `protobuf:"bytes,5,rep,name=added,proto3" json:"added,omitempty"`
+	// The items that change.
+	Modified []*PlanChange `protobuf:"bytes,6,rep,name=modified,proto3" json:"modified,omitempty"`
+	// The items that disappear.
+	Removed []*PlanChange `protobuf:"bytes,7,rep,name=removed,proto3" json:"removed,omitempty"`
+	// The tables and columns that only the new version uses, for display. You have to create them; Honua never changes a
+	// database.
+	Migrations []string `protobuf:"bytes,8,rep,name=migrations,proto3" json:"migrations,omitempty"`
+	// The changes that can break clients, each as `Kind id: reason`.
+	Breaking []string `protobuf:"bytes,9,rep,name=breaking,proto3" json:"breaking,omitempty"`
+	// How long applying it may take, judging by earlier deployments. 0 if that is unknown.
+	EstimatedDurationSeconds uint64 `protobuf:"varint,10,opt,name=estimated_duration_seconds,json=estimatedDurationSeconds,proto3" json:"estimated_duration_seconds,omitempty"`
 	// What the checks of the new configuration warn of, like honua validate.
 	Warnings []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The first few changes that have the plan's risk, if it is not Low.
@@ -4035,7 +4217,8 @@ func (x *Plan) GetSuggestions() []*PlanSuggestion {
 type PlanSuggestion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Where it belongs, such as "layer roads in layers/roads.yaml".
-	Place string   `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"`
+	Place string `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"`
+	// The lines to paste.
 	Lines []string `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"`
 	// Sentences about what the lines allow, and what they do not.
 	Notes         []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
@@ -4098,10 +4281,12 @@ func (x *PlanSuggestion) GetNotes() []string {
 type PlanReason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The kind of change, such as layer-removed or outliers. Codes are stable; messages are not.
-	Code string    `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// The risk of this change.
 	Risk RiskLevel `protobuf:"varint,2,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
 	// The id of the layer, service, data source or setting; empty for the whole environment.
 	Subject string `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`
+	// What changes, for display.
 	Message string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
 	// The first affected rows of the new file, such as "lines 12, 17 of stops.csv".
 	Rows          string `protobuf:"bytes,5,opt,name=rows,proto3" json:"rows,omitempty"`
@@ -4176,22 +4361,32 @@ func (x *PlanReason) GetRows() string {
 
 // AuditRecord is one change, or one denied attempt.
 type AuditRecord struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Sequence uint64                 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// The raft index at which it was applied.
-	Index uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
-	At    *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
-	Actor string                 `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
-	// How the actor was authenticated: none, token, certificate, oidc, system.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The record's position in the audit log, counted from 1 without gaps.
+	Sequence uint64 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// The index of the Raft log entry that caused it.
+	Index uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	// When it was recorded.
+	At *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
+	// Who acted.
+	Actor string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
+	// How the actor was authenticated: none, token, certificate, oidc or workload. It is system if the cluster acted.
 	Authentication string `protobuf:"bytes,5,opt,name=authentication,proto3" json:"authentication,omitempty"`
-	Source         string `protobuf:"bytes,6,opt,name=source,proto3" json:"source,omitempty"`
-	Action         string `protobuf:"bytes,7,opt,name=action,proto3" json:"action,omitempty"`
-	Environment    string `protobuf:"bytes,8,opt,name=environment,proto3" json:"environment,omitempty"`
-	Object         string `protobuf:"bytes,9,opt,name=object,proto3" json:"object,omitempty"`
-	Reason         string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
-	Detail         string `protobuf:"bytes,11,opt,name=detail,proto3" json:"detail,omitempty"`
-	RequestId      string `protobuf:"bytes,12,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// SHA-256 over the previous record's hash and this record.
+	// The caller's network address, or the id of the node if the cluster acted. It may be empty.
+	Source string `protobuf:"bytes,6,opt,name=source,proto3" json:"source,omitempty"`
+	// What happened, such as deployment.approve or environment.pause.
+	Action string `protobuf:"bytes,7,opt,name=action,proto3" json:"action,omitempty"`
+	// The environment. Empty if the record is about the whole cluster.
+	Environment string `protobuf:"bytes,8,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The id or name of what was acted on, such as a deployment.
+	Object string `protobuf:"bytes,9,opt,name=object,proto3" json:"object,omitempty"`
+	// The caller's reason, or a code. It may be empty.
+	Reason string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
+	// More about the action, for display. It may be empty.
+	Detail string `protobuf:"bytes,11,opt,name=detail,proto3" json:"detail,omitempty"`
+	// The id of the request that caused it. It may be empty if the cluster acted.
+	RequestId string `protobuf:"bytes,12,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The SHA-256 over the previous record's hash and this record, in lower-case hexadecimal.
 	Hash          string `protobuf:"bytes,13,opt,name=hash,proto3" json:"hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4323,14 +4518,16 @@ func (x *AuditRecord) GetHash() string {
 type BackupStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A path, or s3://BUCKET/PREFIX.
-	Directory  string `protobuf:"bytes,1,opt,name=directory,proto3" json:"directory,omitempty"`
-	IntervalMs int64  `protobuf:"varint,2,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
+	Directory string `protobuf:"bytes,1,opt,name=directory,proto3" json:"directory,omitempty"`
+	// The time between scheduled backups, in milliseconds.
+	IntervalMs int64 `protobuf:"varint,2,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
 	// When the newest complete backup in the directory was made; 0 if there is none.
 	LastSuccessMs int64 `protobuf:"varint,3,opt,name=last_success_ms,json=lastSuccessMs,proto3" json:"last_success_ms,omitempty"`
 	// Why the newest attempt failed; empty if it did not.
 	Error string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	// The number of complete backups in the directory, and the configured one.
+	// The number of complete backups in the directory.
 	Kept uint32 `protobuf:"varint,5,opt,name=kept,proto3" json:"kept,omitempty"`
+	// The number of backups that the settings ask to retain.
 	Keep uint32 `protobuf:"varint,6,opt,name=keep,proto3" json:"keep,omitempty"`
 	// Fewer backups are kept than configured, because the disk has no room for more.
 	LimitedByDisk bool `protobuf:"varint,7,opt,name=limited_by_disk,json=limitedByDisk,proto3" json:"limited_by_disk,omitempty"`
@@ -4419,12 +4616,15 @@ func (x *BackupStatus) GetLimitedByDisk() bool {
 
 // DataProgress says how far a node has come with data files.
 type DataProgress struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's id.
+	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// transfer or import.
-	Step          string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
-	DoneBytes     int64  `protobuf:"varint,3,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
-	TotalBytes    int64  `protobuf:"varint,4,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
+	Step string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	// The bytes that the step has processed.
+	DoneBytes int64 `protobuf:"varint,3,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
+	// The bytes that the step has to process.
+	TotalBytes    int64 `protobuf:"varint,4,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4489,10 +4689,13 @@ func (x *DataProgress) GetTotalBytes() int64 {
 
 // DataTransfer is a commit whose data files a majority of the nodes does not have yet.
 type DataTransfer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Commit        string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
-	Nodes         []*DataProgress        `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's name.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The full id of the commit.
+	Commit string `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
+	// The progress of the nodes.
+	Nodes         []*DataProgress `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4778,36 +4981,45 @@ func (x *RowReport) GetUnread() []string {
 
 // CapturedTable is a database table whose layers are served from captures.
 type CapturedTable struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment's name.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	// The id of the data source, a colon, and the table.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// The layers of the active version that read it. Only ListCapturedTables sets them.
 	Layers []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
-	// 0 if it is read only on request.
-	EverySeconds  uint64   `protobuf:"varint,4,opt,name=every_seconds,json=everySeconds,proto3" json:"every_seconds,omitempty"`
-	ApproveAlways bool     `protobuf:"varint,5,opt,name=approve_always,json=approveAlways,proto3" json:"approve_always,omitempty"`
-	Published     *Capture `protobuf:"bytes,6,opt,name=published,proto3" json:"published,omitempty"`
-	Waiting       *Capture `protobuf:"bytes,7,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// The interval between scheduled reads. 0 if the table is read only on request.
+	EverySeconds uint64 `protobuf:"varint,4,opt,name=every_seconds,json=everySeconds,proto3" json:"every_seconds,omitempty"`
+	// Every capture with changes needs approval, because of the setting `approval: always`.
+	ApproveAlways bool `protobuf:"varint,5,opt,name=approve_always,json=approveAlways,proto3" json:"approve_always,omitempty"`
+	// The capture that readers get. Absent if there is none.
+	Published *Capture `protobuf:"bytes,6,opt,name=published,proto3" json:"published,omitempty"`
+	// The capture that is Pending or awaits approval. Absent if there is none.
+	Waiting *Capture `protobuf:"bytes,7,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	// Set if the newest read ended in a Failed capture.
 	Failed *Capture `protobuf:"bytes,8,opt,name=failed,proto3" json:"failed,omitempty"`
 	// The finding capture_failed: why the table cannot be read.
-	Failure     string                 `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
+	Failure string `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
+	// When reads of the table began to fail. Absent unless failure is set.
 	FailedSince *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=failed_since,json=failedSince,proto3" json:"failed_since,omitempty"`
-	// Every capture needs approval until one is approved.
-	AfterRollback bool                   `protobuf:"varint,11,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
-	LastReadAt    *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=last_read_at,json=lastReadAt,proto3" json:"last_read_at,omitempty"`
+	// A capture was rolled back, so every new one needs approval until one is approved.
+	AfterRollback bool `protobuf:"varint,11,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
+	// The last successful read. Without ask_nodes, reads that found no change may be left out. Absent if there was none.
+	LastReadAt *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=last_read_at,json=lastReadAt,proto3" json:"last_read_at,omitempty"`
 	// The available nodes that do not serve the published capture yet.
 	LaggingNodes []string `protobuf:"bytes,13,rep,name=lagging_nodes,json=laggingNodes,proto3" json:"lagging_nodes,omitempty"`
-	// The newest TakeCapturesResponse.request that was followed by a read, and the result of that read.
-	Answered    uint64   `protobuf:"varint,14,opt,name=answered,proto3" json:"answered,omitempty"`
-	Answer      *Capture `protobuf:"bytes,15,opt,name=answer,proto3" json:"answer,omitempty"`
-	AnswerError string   `protobuf:"bytes,16,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
+	// The newest TakeCapturesResponse.request that was followed by a read. 0 if there was none.
+	Answered uint64 `protobuf:"varint,14,opt,name=answered,proto3" json:"answered,omitempty"`
+	// The capture in which that read ended. Absent if it ended in answer_error.
+	Answer *Capture `protobuf:"bytes,15,opt,name=answer,proto3" json:"answer,omitempty"`
+	// Why that read failed. Empty if it succeeded.
+	AnswerError string `protobuf:"bytes,16,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
 	// Every changed capture needs approval until one is approved, or the table has the published rows again.
 	AfterRejection bool `protobuf:"varint,17,opt,name=after_rejection,json=afterRejection,proto3" json:"after_rejection,omitempty"`
 	// Why the table is behind its database: locked, failed, waiting, rejected or rolled_back. Empty if it is not known to be.
-	BehindReason string                 `protobuf:"bytes,18,opt,name=behind_reason,json=behindReason,proto3" json:"behind_reason,omitempty"`
-	BehindSince  *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=behind_since,json=behindSince,proto3" json:"behind_since,omitempty"`
+	BehindReason string `protobuf:"bytes,18,opt,name=behind_reason,json=behindReason,proto3" json:"behind_reason,omitempty"`
+	// Since when the table is behind its database. Absent if behind_reason is empty.
+	BehindSince *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=behind_since,json=behindSince,proto3" json:"behind_since,omitempty"`
 	// The published capture was read before an erasure.
 	ErasurePending bool `protobuf:"varint,20,opt,name=erasure_pending,json=erasurePending,proto3" json:"erasure_pending,omitempty"`
 	// The erasure is pending because the table is or reads a materialized view, which still has the same rows.
@@ -5004,45 +5216,65 @@ func (x *CapturedTable) GetUnused() bool {
 
 // Capture is one copy of the rows of a table.
 type Capture struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	Table       string                 `protobuf:"bytes,3,opt,name=table,proto3" json:"table,omitempty"`
-	State       CaptureState           `protobuf:"varint,4,opt,name=state,proto3,enum=honua.gitops.v1.CaptureState" json:"state,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The capture's unique id.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The environment's name.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The captured table, as in CapturedTable.name.
+	Table string `protobuf:"bytes,3,opt,name=table,proto3" json:"table,omitempty"`
+	// The current state.
+	State CaptureState `protobuf:"varint,4,opt,name=state,proto3,enum=honua.gitops.v1.CaptureState" json:"state,omitempty"`
 	// Readers get this capture now.
 	Live bool `protobuf:"varint,5,opt,name=live,proto3" json:"live,omitempty"`
-	// Why it is Pending: paused, dry_run, deployment or importing; and the same in words.
+	// Why it is Pending: paused, dry_run, deployment or importing. Empty in the other states.
 	WaitingCode string `protobuf:"bytes,6,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
-	WaitingFor  string `protobuf:"bytes,7,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
+	// The same reason, for display.
+	WaitingFor string `protobuf:"bytes,7,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
 	// All rows of the table, also those that filters hide.
-	Rows   uint64 `protobuf:"varint,8,opt,name=rows,proto3" json:"rows,omitempty"`
+	Rows uint64 `protobuf:"varint,8,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The SHA-256 of its data file, in lower-case hexadecimal. Empty if the table did not fit its layers.
 	Sha256 string `protobuf:"bytes,9,opt,name=sha256,proto3" json:"sha256,omitempty"`
-	Size   int64  `protobuf:"varint,10,opt,name=size,proto3" json:"size,omitempty"`
-	// The cluster has its rows. If it was published and serves the active layers too, a rollback can go to it.
-	Retained    bool                   `protobuf:"varint,11,opt,name=retained,proto3" json:"retained,omitempty"`
-	Serves      bool                   `protobuf:"varint,12,opt,name=serves,proto3" json:"serves,omitempty"`
-	TakenAt     *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=taken_at,json=takenAt,proto3" json:"taken_at,omitempty"`
-	CreatedAt   *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	// The size of that file, in bytes.
+	Size int64 `protobuf:"varint,10,opt,name=size,proto3" json:"size,omitempty"`
+	// The cluster still has its rows.
+	Retained bool `protobuf:"varint,11,opt,name=retained,proto3" json:"retained,omitempty"`
+	// It fits the layers of the active version. A rollback can return to a published capture that is retained and serves.
+	Serves bool `protobuf:"varint,12,opt,name=serves,proto3" json:"serves,omitempty"`
+	// When the rows were read from the database.
+	TakenAt *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=taken_at,json=takenAt,proto3" json:"taken_at,omitempty"`
+	// When the cluster recorded the capture.
+	CreatedAt *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	// When it was published. Absent if it never was.
 	PublishedAt *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=published_at,json=publishedAt,proto3" json:"published_at,omitempty"`
 	// The deployment whose activation publishes it.
 	DeploymentId string `protobuf:"bytes,16,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
 	// The earlier capture whose rows it publishes again.
-	RollbackTo  string   `protobuf:"bytes,17,opt,name=rollback_to,json=rollbackTo,proto3" json:"rollback_to,omitempty"`
+	RollbackTo string `protobuf:"bytes,17,opt,name=rollback_to,json=rollbackTo,proto3" json:"rollback_to,omitempty"`
+	// Who requested the read or the rollback. Empty for a scheduled read.
 	RequestedBy []string `protobuf:"bytes,18,rep,name=requested_by,json=requestedBy,proto3" json:"requested_by,omitempty"`
-	// The capture with which it was compared. revision counts the comparisons.
-	BaseId   string    `protobuf:"bytes,19,opt,name=base_id,json=baseId,proto3" json:"base_id,omitempty"`
-	Revision uint32    `protobuf:"varint,20,opt,name=revision,proto3" json:"revision,omitempty"`
-	Risk     RiskLevel `protobuf:"varint,21,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
-	Summary  string    `protobuf:"bytes,22,opt,name=summary,proto3" json:"summary,omitempty"`
-	Reasons  []string  `protobuf:"bytes,23,rep,name=reasons,proto3" json:"reasons,omitempty"`
-	Problems []string  `protobuf:"bytes,24,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The capture with which it was compared. Empty if there was none.
+	BaseId string `protobuf:"bytes,19,opt,name=base_id,json=baseId,proto3" json:"base_id,omitempty"`
+	// Counts its comparisons. Pass it as ApproveCaptureRequest.expected_revision.
+	Revision uint32 `protobuf:"varint,20,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The risk of its changes.
+	Risk RiskLevel `protobuf:"varint,21,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
+	// Its changes in one line, for display.
+	Summary string `protobuf:"bytes,22,opt,name=summary,proto3" json:"summary,omitempty"`
+	// The changes that cause its risk, for display.
+	Reasons []string `protobuf:"bytes,23,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	// Why it failed its checks. Empty if it passed them.
+	Problems []string `protobuf:"bytes,24,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The published features that it lacks. They are served for as long as it waits.
 	RemovedFeatures uint64 `protobuf:"varint,25,opt,name=removed_features,json=removedFeatures,proto3" json:"removed_features,omitempty"`
 	// Why it needs approval: risk, approval_always, after_rollback, after_rejection or rollback.
-	ApprovalReasons   []string    `protobuf:"bytes,26,rep,name=approval_reasons,json=approvalReasons,proto3" json:"approval_reasons,omitempty"`
-	RequiredApprovers uint32      `protobuf:"varint,27,opt,name=required_approvers,json=requiredApprovers,proto3" json:"required_approvers,omitempty"`
-	Approvals         []*Approval `protobuf:"bytes,28,rep,name=approvals,proto3" json:"approvals,omitempty"`
-	Overridden        bool        `protobuf:"varint,29,opt,name=overridden,proto3" json:"overridden,omitempty"`
+	ApprovalReasons []string `protobuf:"bytes,26,rep,name=approval_reasons,json=approvalReasons,proto3" json:"approval_reasons,omitempty"`
+	// How many people have to approve it. 0 if it needs no approval.
+	RequiredApprovers uint32 `protobuf:"varint,27,opt,name=required_approvers,json=requiredApprovers,proto3" json:"required_approvers,omitempty"`
+	// The approvals so far.
+	Approvals []*Approval `protobuf:"bytes,28,rep,name=approvals,proto3" json:"approvals,omitempty"`
+	// An admin has let it pass missing approvals and pauses.
+	Overridden bool `protobuf:"varint,29,opt,name=overridden,proto3" json:"overridden,omitempty"`
 	// Why it ended as it did, or the reason of a rollback. While it awaits approval, it may advise another step.
 	Message string `protobuf:"bytes,30,opt,name=message,proto3" json:"message,omitempty"`
 	// What it changes in each layer. Only ListCaptures sets this, and not for a first capture.
@@ -5301,22 +5533,27 @@ func (x *Capture) GetChanges() []*LayerChanges {
 // LayerChanges is what a capture changes in one layer, as the layer's present change limits count it.
 type LayerChanges struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Layer string                 `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	// The layer's id.
+	Layer string `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
 	// The features of the layer before the capture.
 	Features uint64 `protobuf:"varint,2,opt,name=features,proto3" json:"features,omitempty"`
 	// False if only the totals are known. Then removed and added are net figures, and the others are 0.
-	Compared bool   `protobuf:"varint,3,opt,name=compared,proto3" json:"compared,omitempty"`
-	Removed  uint64 `protobuf:"varint,4,opt,name=removed,proto3" json:"removed,omitempty"`
-	Added    uint64 `protobuf:"varint,5,opt,name=added,proto3" json:"added,omitempty"`
-	Moved    uint64 `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`
-	// The most values that change in one column, and that column. Columns with the limit any are left out.
-	Changed       uint64 `protobuf:"varint,7,opt,name=changed,proto3" json:"changed,omitempty"`
+	Compared bool `protobuf:"varint,3,opt,name=compared,proto3" json:"compared,omitempty"`
+	// The number of features that disappear.
+	Removed uint64 `protobuf:"varint,4,opt,name=removed,proto3" json:"removed,omitempty"`
+	// The number of new features.
+	Added uint64 `protobuf:"varint,5,opt,name=added,proto3" json:"added,omitempty"`
+	// The number of features that get another geometry.
+	Moved uint64 `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`
+	// The most values that change in one column. Columns with the limit `any` are left out.
+	Changed uint64 `protobuf:"varint,7,opt,name=changed,proto3" json:"changed,omitempty"`
+	// That column's name. Empty if changed is 0.
 	ChangedColumn string `protobuf:"bytes,8,opt,name=changed_column,json=changedColumn,proto3" json:"changed_column,omitempty"`
 	// The limits that it exceeds: removed, added, moved or changed, and the bounds min, max or bbox.
 	Exceeded []string `protobuf:"bytes,9,rep,name=exceeded,proto3" json:"exceeded,omitempty"`
-	// The features of the layer after the capture, and how many of them have a geometry. The second is missing for the
-	// captures of earlier releases.
-	FeaturesAfter uint64  `protobuf:"varint,10,opt,name=features_after,json=featuresAfter,proto3" json:"features_after,omitempty"`
+	// The number of the layer's features after the capture.
+	FeaturesAfter uint64 `protobuf:"varint,10,opt,name=features_after,json=featuresAfter,proto3" json:"features_after,omitempty"`
+	// How many of these have a geometry. Absent for the captures of earlier releases.
 	Located       *uint64 `protobuf:"varint,11,opt,name=located,proto3,oneof" json:"located,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5429,15 +5666,21 @@ func (x *LayerChanges) GetLocated() uint64 {
 	return 0
 }
 
-// LayerLimits are change limits of one layer. Each is a percentage such as 5%, a count, or any.
+// LayerLimits says how much one load may change a layer. Each limit is a percentage such as 5%, a count, or `any`.
 type LayerLimits struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Layer   string                 `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
-	Removed string                 `protobuf:"bytes,2,opt,name=removed,proto3" json:"removed,omitempty"`
-	Added   string                 `protobuf:"bytes,3,opt,name=added,proto3" json:"added,omitempty"`
-	Moved   string                 `protobuf:"bytes,4,opt,name=moved,proto3" json:"moved,omitempty"`
-	Changed string                 `protobuf:"bytes,5,opt,name=changed,proto3" json:"changed,omitempty"`
-	Columns map[string]string      `protobuf:"bytes,6,rep,name=columns,proto3" json:"columns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The layer's id.
+	Layer string `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	// The limit for removed features.
+	Removed string `protobuf:"bytes,2,opt,name=removed,proto3" json:"removed,omitempty"`
+	// The limit for added features.
+	Added string `protobuf:"bytes,3,opt,name=added,proto3" json:"added,omitempty"`
+	// The limit for features that get another geometry.
+	Moved string `protobuf:"bytes,4,opt,name=moved,proto3" json:"moved,omitempty"`
+	// The limit for changed values in each column.
+	Changed string `protobuf:"bytes,5,opt,name=changed,proto3" json:"changed,omitempty"`
+	// The limits of single columns, by name. They replace changed for these columns.
+	Columns map[string]string `protobuf:"bytes,6,rep,name=columns,proto3" json:"columns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Always true.
 	InEffect bool `protobuf:"varint,7,opt,name=in_effect,json=inEffect,proto3" json:"in_effect,omitempty"`
 	// Missing unless the layer states them.
@@ -5535,8 +5778,9 @@ func (x *LayerLimits) GetBounds() *LayerBounds {
 // LayerBounds limit the size and the area of each load, whatever the previous load contained.
 type LayerBounds struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The fewest features with a geometry, and the most features.
+	// The lowest allowed number of features with a geometry.
 	Min uint64 `protobuf:"varint,1,opt,name=min,proto3" json:"min,omitempty"`
+	// The highest allowed number of features.
 	Max uint64 `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
 	// West, south, east and north of the box that each geometry has to touch. It may cross the antimeridian.
 	Bbox          []float64 `protobuf:"fixed64,3,rep,packed,name=bbox,proto3" json:"bbox,omitempty"`
@@ -5650,11 +5894,13 @@ func (x *DeploymentNotice) GetMessage() string {
 	return ""
 }
 
-// The same values under another name.
+// Renamed is a column that keeps its values under another name.
 type ColumnChanges_Renamed struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The old name.
+	From string `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	// The new name.
+	To            string `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5703,12 +5949,15 @@ func (x *ColumnChanges_Renamed) GetTo() string {
 	return ""
 }
 
-// A column that gets another type.
+// Retyped is a column that gets another type.
 type ColumnChanges_Retyped struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
-	To            string                 `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The column's name.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The old type.
+	From string `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
+	// The new type.
+	To            string `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
