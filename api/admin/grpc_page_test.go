@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -18,40 +17,82 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
-const protoPackage protoreflect.FullName = "honua.gitops.v1"
+const (
+	protoPackage protoreflect.FullName = "honua.gitops.v1"
+	grpcPagePath                       = "docs/reference/grpc.md"
+)
 
-// The page has the methods that clients may call, and every message and enum that these methods use.
+// standardServices describes the services that gRPC itself defines.
+var standardServices = map[protoreflect.FullName]string{
+	"grpc.health.v1.Health":                    "The standard [health check](api.md). It needs no credentials.",
+	"grpc.reflection.v1.ServerReflection":      "Server reflection, which lists the services of this table. It needs no credentials.",
+	"grpc.reflection.v1alpha.ServerReflection": "The same, for older clients.",
+}
+
+// The page has the methods that clients may call, every message and enum that these methods use, and an example of each service.
 func TestReferenceOfGRPC(t *testing.T) {
 	page := grpcPage{t: t, comments: readProtoComments(t), sections: map[string]string{}}
+	var overview [][]string
 	var text strings.Builder
-	text.WriteString("## Services\n")
-	services := publicServices(t)
-	for _, name := range slices.Sorted(maps.Keys(services)) {
-		text.WriteString(page.service(services[name]))
+	for _, service := range publicServices(t) {
+		name := pages.Codes(string(service.FullName()))
+		if purpose, isStandard := standardServices[service.FullName()]; isStandard {
+			overview = append(overview, []string{name, purpose})
+			continue
+		}
+		link := fmt.Sprintf("[%s](#%s)", name, strings.ToLower(localName(service)))
+		overview = append(overview, []string{link, page.comment(service)})
+		text.WriteString(page.service(service))
+		text.WriteString(runExample(t, service))
 	}
 	text.WriteString("\n## Messages and enums\n")
 	for _, name := range slices.Sorted(maps.Keys(page.sections)) {
 		text.WriteString(page.sections[name])
 	}
-	pages.CheckGenerated(t, "docs/reference/grpc.md", "api", text.String())
+	pages.CheckGenerated(t, grpcPagePath, "api", "## Services\n\n"+pages.Table([]string{"service", "purpose"}, overview)+text.String())
 }
 
-// publicServices returns the services with a method that is not reserved for nodes, by their names.
-func publicServices(t *testing.T) map[string]protoreflect.ServiceDescriptor {
-	t.Helper()
-	services := map[string]protoreflect.ServiceDescriptor{}
-	for method, who := range methods {
-		name, _, _ := strings.Cut(strings.TrimPrefix(method, "/"), "/")
-		if who.node || protoreflect.FullName(name).Parent() != protoPackage {
-			continue
+func TestReferenceOfMethodsWithoutHTTP(t *testing.T) {
+	var streaming []string
+	for _, service := range publicServices(t) {
+		for i := range service.Methods().Len() {
+			if method := service.Methods().Get(i); service.ParentFile().Package() == protoPackage && streams(method) {
+				streaming = append(streaming, string(method.Name()))
+			}
 		}
-		service, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		services[name] = service.(protoreflect.ServiceDescriptor)
 	}
-	return services
+	slices.Sort(streaming)
+	pages.CheckGenerated(t, "docs/reference/api.md", "gRPC only", "The methods that stream are gRPC only: "+pages.Codes(streaming...)+".\n")
+}
+
+// publicServices returns the services with a method that is not reserved for nodes. Honua's own come first.
+func publicServices(t *testing.T) []protoreflect.ServiceDescriptor {
+	t.Helper()
+	names := map[string]bool{}
+	for method := range methods {
+		name, _, _ := strings.Cut(strings.TrimPrefix(method, "/"), "/")
+		names[name] = true
+	}
+	var own, standard []protoreflect.ServiceDescriptor
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		service := must(protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name)))(t).(protoreflect.ServiceDescriptor)
+		switch {
+		case !IsPublicService(name):
+		case service.ParentFile().Package() == protoPackage:
+			own = append(own, service)
+		default:
+			standard = append(standard, service)
+		}
+	}
+	return slices.Concat(own, standard)
+}
+
+func streams(method protoreflect.MethodDescriptor) bool {
+	return method.IsStreamingClient() || method.IsStreamingServer()
+}
+
+func fullMethodName(method protoreflect.MethodDescriptor) string {
+	return fmt.Sprintf("/%s/%s", method.Parent().FullName(), method.Name())
 }
 
 type grpcPage struct {
@@ -67,11 +108,11 @@ func (p grpcPage) service(service protoreflect.ServiceDescriptor) string {
 		method := service.Methods().Get(i)
 		request := prefixed(method.IsStreamingClient(), "stream of ", p.link(method.Input()))
 		response := prefixed(method.IsStreamingServer(), "stream of ", p.link(method.Output()))
-		who := methods[fmt.Sprintf("/%s/%s", service.FullName(), method.Name())]
+		who := methods[fullMethodName(method)]
 		call := pages.Codes(string(method.Name())) + "<br>" + request + "<br>→ " + response
 		meaning := p.comment(method)
-		if meaning == "" {
-			p.t.Errorf("%s has no comment", method.FullName())
+		if streams(method) {
+			meaning += " It is gRPC only."
 		}
 		rows = append(rows, []string{call, requiredRole(who), meaning})
 	}
@@ -114,35 +155,9 @@ func (p grpcPage) message(message protoreflect.MessageDescriptor) string {
 	var rows [][]string
 	for i := range message.Fields().Len() {
 		field := message.Fields().Get(i)
-		meaning := cmp.Or(p.comment(field), commonMeaning(field))
-		rows = append(rows, []string{pages.Codes(string(field.Name())), p.fieldType(field), meaning})
+		rows = append(rows, []string{pages.Codes(string(field.Name())), p.fieldType(field), p.comment(field)})
 	}
 	return p.section(message, []string{"field", "type", "meaning"}, rows)
-}
-
-// commonMeaning describes the fields that have the same meaning in every request, or in every response.
-func commonMeaning(field protoreflect.FieldDescriptor) string {
-	const caller = "The caller's name, for callers without credentials. Otherwise it must be empty, or the credential's identity."
-	inRequests := map[protoreflect.Name]string{
-		"request_id":  "A UUIDv7 that makes it [safe to retry](api.md#changes) the change.",
-		"actor":       caller,
-		"approver":    caller,
-		"reason":      "Why the change is made, for the audit log.",
-		"consistency": "Whether the node may answer from its [local state](api.md#reads).",
-		"page_token":  "The `next_page_token` of the previous page, or empty for the first one.",
-	}
-	inResponses := map[protoreflect.Name]string{
-		"applied_index":   "The Raft log index that the response reflects.",
-		"next_page_token": "The `page_token` for the next page, or empty on the last one.",
-	}
-	message := string(field.Parent().Name())
-	switch {
-	case strings.HasSuffix(message, "Request"):
-		return inRequests[field.Name()]
-	case strings.HasSuffix(message, "Response"):
-		return inResponses[field.Name()]
-	}
-	return ""
 }
 
 func (p grpcPage) fieldType(field protoreflect.FieldDescriptor) string {
@@ -179,10 +194,7 @@ func (p grpcPage) enum(enum protoreflect.EnumDescriptor) string {
 }
 
 func (p grpcPage) section(d protoreflect.Descriptor, header []string, rows [][]string) string {
-	text := "\n### " + localName(d) + "\n\n"
-	if comment := p.comment(d); comment != "" {
-		text += comment + "\n\n"
-	}
+	text := "\n### " + localName(d) + "\n\n" + p.comment(d) + "\n\n"
 	if len(rows) == 0 {
 		return text + "This message has no fields.\n"
 	}
@@ -194,9 +206,9 @@ func (p grpcPage) comment(d protoreflect.Descriptor) string {
 	if _, isValue := d.(protoreflect.EnumValueDescriptor); isValue { // its full name leaves out the enum
 		name = localName(d.Parent()) + "." + string(d.Name())
 	}
-	comment, found := p.comments[name]
-	if !found {
-		p.t.Errorf("the declaration of %s was not found in its .proto file", name)
+	comment := p.comments[name]
+	if comment == "" { // buf lint misses this in a file that it takes for private
+		p.t.Errorf("%s has no comment in its .proto file", name)
 	}
 	return pages.Prose(comment)
 }
