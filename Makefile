@@ -107,7 +107,7 @@ drill: build ## kill, freeze and restart the leaders of a busy three-node cluste
 	@go run ./test/drill '$(CURDIR)/$(BIN)'
 
 .PHONY: proto
-proto: ## generate the Go beside proto/honua/gitops/v1
+proto: ## generate the Go beside proto/honua/gitops/v1, and the OpenAPI document
 	$(BUF) lint
 	$(BUF) generate
 

@@ -30,8 +30,16 @@ const requestIDHeader = "Honua-Request-Id"
 // call passes a request in protojson to a method of the admin services.
 func (h *Handler) call(w http.ResponseWriter, r *http.Request) {
 	method := findMethod(r.PathValue("service"), r.PathValue("method"))
-	if method == nil {
-		fail(w, http.StatusNotFound, "There is no such method.")
+	switch {
+	case method == nil:
+		unknownPath(w, r)
+		return
+	case method.IsStreamingClient() || method.IsStreamingServer():
+		fail(w, http.StatusNotFound, string(method.Name())+" streams, so it is available only over gRPC.")
+		return
+	case r.Method != http.MethodPost:
+		w.Header().Set("Allow", http.MethodPost)
+		fail(w, http.StatusMethodNotAllowed, "Call this method with POST, and send its request as JSON.")
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequest))
@@ -43,12 +51,12 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request) {
 	}
 	request, response, err := messages(method)
 	if err != nil {
-		fail(w, http.StatusNotFound, "There is no such method.")
+		unknownPath(w, r)
 		return
 	}
 	if len(body) > 0 {
 		if err := protojson.Unmarshal(body, request); err != nil {
-			fail(w, http.StatusBadRequest, "The request is not what "+string(method.Input().Name())+" looks like: "+err.Error())
+			fail(w, http.StatusBadRequest, "The request is not a valid "+string(method.Input().Name())+": "+err.Error())
 			return
 		}
 	}
@@ -64,20 +72,16 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request) {
 	h.send(w, response)
 }
 
-// refuseGet answers a GET request for an API method with an error. The request would otherwise get the console's HTML page,
-// which scripts would mistake for success.
-func refuseGet(w http.ResponseWriter, r *http.Request) {
-	if findMethod(r.PathValue("service"), r.PathValue("method")) == nil {
-		fail(w, http.StatusNotFound, "There is no such method.")
-		return
-	}
-	w.Header().Set("Allow", http.MethodPost)
-	fail(w, http.StatusMethodNotAllowed, "Call this method with POST, and send its request as JSON.")
+// unknownPath responds to a path of the API that does not exist.
+func unknownPath(w http.ResponseWriter, _ *http.Request) {
+	fail(w, http.StatusNotFound, "There is no such method. GET /ui/api/openapi.json lists the methods.")
 }
 
-// findMethod finds a method of the API that does not stream, or returns nil. It also finds methods that only nodes
-// call, but the server inside the process does not offer those.
+// findMethod returns a method of a public service, or nil.
 func findMethod(service, method string) protoreflect.MethodDescriptor {
+	if !admin.IsPublicService(apiPackage + service) {
+		return nil
+	}
 	found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(apiPackage + service))
 	if err != nil {
 		return nil
@@ -86,11 +90,7 @@ func findMethod(service, method string) protoreflect.MethodDescriptor {
 	if !ok {
 		return nil
 	}
-	m := described.Methods().ByName(protoreflect.Name(method))
-	if m == nil || m.IsStreamingClient() || m.IsStreamingServer() {
-		return nil
-	}
-	return m
+	return described.Methods().ByName(protoreflect.Name(method))
 }
 
 func messages(method protoreflect.MethodDescriptor) (request, response proto.Message, err error) {

@@ -37,23 +37,12 @@ func New(config Config) (*Handler, error) {
 		h.hosts[strings.ToLower(name)] = true
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET /ui/", compressed(page))
-	mux.Handle("GET /ui/static/", http.StripPrefix("/ui/static/", Assets()))
-	mux.HandleFunc("POST /ui/api/{service}/{method}", h.call)
-	mux.HandleFunc("GET /ui/api/{service}/{method}", refuseGet)
-	mux.HandleFunc("GET /ui/api/watch", h.watch)
-	mux.HandleFunc("GET /ui/api/layers", h.layers)
-	mux.HandleFunc("GET /ui/api/usage", h.serveClientExamples)
-	mux.HandleFunc("GET /ui/api/session", h.session)
-	mux.HandleFunc("POST /ui/api/session", h.signIn)
-	mux.HandleFunc("DELETE /ui/api/session", h.signOut)
-	mux.HandleFunc("GET /ui/login/start", h.beginSignIn)
-	mux.HandleFunc("GET /ui/login/callback", h.endSignIn)
-	mux.HandleFunc("GET /ui/preview/{deployment}", h.describePreview)
-	mux.HandleFunc("GET /ui/preview/{deployment}/changes/{layer}", h.changes)
-	mux.HandleFunc("GET /ui/preview/{deployment}/columns/{layer}", h.columns)
-	mux.HandleFunc("GET /ui/preview/{deployment}/ogc", h.preview)
-	mux.HandleFunc("GET /ui/preview/{deployment}/ogc/", h.preview)
+	mux.Handle("/ui/", h.pageRoutes())
+	// Only the API responds below these paths, because a script would mistake the console's page for success.
+	api := h.apiRoutes()
+	mux.Handle("/ui/api", api)
+	mux.Handle("/ui/api/", api)
+	mux.Handle("/ui/preview/", api)
 	protection := http.NewCrossOriginProtection()
 	if public, ok := origin.Parse(config.PublicURL); ok {
 		// The header Host may have the name that a proxy uses for this node.
@@ -63,6 +52,36 @@ func New(config Config) (*Handler, error) {
 	}
 	h.routes = protection.Handler(h.keepFresh(mux))
 	return h, nil
+}
+
+// pageRoutes returns the handler of the paths that a browser opens.
+func (h *Handler) pageRoutes() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /ui/", compressed(page))
+	mux.Handle("GET /ui/static/", http.StripPrefix("/ui/static/", Assets()))
+	mux.HandleFunc("GET /ui/login/start", h.beginSignIn)
+	mux.HandleFunc("GET /ui/login/callback", h.endSignIn)
+	return mux
+}
+
+// apiRoutes returns the handler of the paths that scripts call.
+func (h *Handler) apiRoutes() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/", unknownPath)
+	mux.HandleFunc("/ui/api/{service}/{method}", h.call)
+	mux.Handle("GET /ui/api/openapi.json", compressed(serveOpenAPI))
+	mux.HandleFunc("GET /ui/api/watch", h.watch)
+	mux.HandleFunc("GET /ui/api/layers", h.layers)
+	mux.HandleFunc("GET /ui/api/usage", h.serveClientExamples)
+	mux.HandleFunc("GET /ui/api/session", h.session)
+	mux.HandleFunc("POST /ui/api/session", h.signIn)
+	mux.HandleFunc("DELETE /ui/api/session", h.signOut)
+	mux.HandleFunc("GET /ui/preview/{deployment}", h.describePreview)
+	mux.HandleFunc("GET /ui/preview/{deployment}/changes/{layer}", h.changes)
+	mux.HandleFunc("GET /ui/preview/{deployment}/columns/{layer}", h.columns)
+	mux.HandleFunc("GET /ui/preview/{deployment}/ogc", h.preview)
+	mux.HandleFunc("GET /ui/preview/{deployment}/ogc/", h.preview)
+	return mux
 }
 
 // ServeHTTP answers one request.

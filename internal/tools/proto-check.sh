@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# proto-check.sh BUF... generates the protobuf code into a temporary directory, and compares it with the committed code.
+# proto-check.sh BUF... generates the protobuf code and the OpenAPI document into a temporary directory, and compares them with the committed files.
 # The arguments are the command that runs buf. It changes nothing in the working tree.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -8,7 +8,7 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 "$@" generate --output "$tmp"
 
-generated() { (cd "$1" && find proto -name '*.pb.go' | LC_ALL=C sort); }
+generated() { (cd "$1" && find proto api/console -name '*.pb.go' -o -name openapi.json | LC_ALL=C sort); }
 if ! diff <(generated .) <(generated "$tmp"); then
   echo "the set of generated files differs (<: committed, >: expected); run 'make proto'" >&2
   exit 1

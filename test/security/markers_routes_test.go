@@ -26,16 +26,18 @@ func httpRoutes() map[string][]string {
 		"/ui/":           {"PUT /ui/"}, "GET /ui/": {"GET /ui/layers/{env}/{layer}"},
 		"/ui/static/": {"GET /ui/static/page.js"}, "GET /ui/static/": {"GET /ui/static/page.js"},
 
-		"POST /ui/api/{service}/{method}": nil, // with each gRPC method
-		"GET /ui/api/{service}/{method}":  {"GET /ui/api/EnvironmentService/GetEnvironment?name={env}"},
-		"GET /ui/api/watch":               {"GET /ui/api/watch"},
-		"GET /ui/api/layers":              {"GET /ui/api/layers", "GET /ui/api/layers?environment={env}"},
-		"GET /ui/api/usage":               {"GET /ui/api/usage?environment={env}&layer={layer}"},
-		"GET /ui/api/session":             {"GET /ui/api/session"},
-		"POST /ui/api/session":            {"POST /ui/api/session"},
-		"DELETE /ui/api/session":          {"DELETE /ui/api/session"},
-		"GET /ui/login/start":             {"GET /ui/login/start"},
-		"GET /ui/login/callback":          {"GET /ui/login/callback"},
+		"/ui/api": {"GET /ui/api"}, "/ui/api/": {"GET /ui/api/{layer}"}, "/ui/preview/": {"GET /ui/preview/{deployment}/nothing"},
+
+		"/ui/api/{service}/{method}": {"GET /ui/api/EnvironmentService/GetEnvironment?name={env}"}, // and POST with each gRPC method
+		"GET /ui/api/openapi.json":   {"GET /ui/api/openapi.json"},
+		"GET /ui/api/watch":          {"GET /ui/api/watch"},
+		"GET /ui/api/layers":         {"GET /ui/api/layers", "GET /ui/api/layers?environment={env}"},
+		"GET /ui/api/usage":          {"GET /ui/api/usage?environment={env}&layer={layer}"},
+		"GET /ui/api/session":        {"GET /ui/api/session"},
+		"POST /ui/api/session":       {"POST /ui/api/session"},
+		"DELETE /ui/api/session":     {"DELETE /ui/api/session"},
+		"GET /ui/login/start":        {"GET /ui/login/start"},
+		"GET /ui/login/callback":     {"GET /ui/login/callback"},
 
 		"GET /ui/preview/{deployment}":                 {"GET /ui/preview/{deployment}"},
 		"GET /ui/preview/{deployment}/changes/{layer}": {"GET /ui/preview/{deployment}/changes/{layer}"},
