@@ -24,7 +24,7 @@ func TestNoticesOfANode(t *testing.T) {
 		"halted": {func(v *serverView, _ *fsm.Served) {
 			v.status.Halted = errUnheardOf
 			v.status.NodeID = "n2"
-		}, "halted, it applies nothing any more"},
+		}, "halted, and applies no more changes"},
 		"nothing served":     {func(_ *serverView, s *fsm.Served) { s.Digest = "" }, "serves nothing of development yet"},
 		"an earlier epoch":   {func(_ *serverView, s *fsm.Served) { s.Epoch = 0 }, "serves activation 2 of development, the newest is 2"},
 		"an earlier version": {func(_ *serverView, s *fsm.Served) { s.Index = 1 }, "serves activation 1 of development, the newest is 2"},

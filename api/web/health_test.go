@@ -61,7 +61,7 @@ func TestReadiness(t *testing.T) {
 			n.contact.LeaderID = ""
 			n.contact.Fsync = time.Second
 		}, time.Second, 200, "no-leader", "slow or hung disk of this node"},
-		{"catching up", func(n *testNode, _ *admintest.Node) { n.contact.CaughtUp = false }, time.Second, 200, "catching-up", "reading what it missed"},
+		{"catching up", func(n *testNode, _ *admintest.Node) { n.contact.CaughtUp = false }, time.Second, 200, "catching-up", "catching up with the Raft log"},
 		{"from disk, before raft is up", func(n *testNode, _ *admintest.Node) {
 			n.state = fsm.New()
 			n.contact = Contact{NodeID: "n1"}
@@ -82,7 +82,7 @@ func TestReadiness(t *testing.T) {
 			n.contact.Backups = []Backups{{Directory: "/backups", Interval: time.Hour, LastSuccess: admintest.Epoch.Add(-time.Hour)}}
 		}, time.Second, 200, "", `"warnings":[]`},
 		{"a disk that takes no writes", func(n *testNode, _ *admintest.Node) { n.contact.Aside = errors.New("no space left on device") },
-			time.Second, 200, "disk-not-writable", "and takes no part in the cluster: no space left on device"},
+			time.Second, 200, "disk-not-writable", "but takes no part in the cluster: no space left on device"},
 		{"a certificate that ends", func(n *testNode, _ *admintest.Node) {
 			n.contact.Certificates = []string{"the certificate f expires at t"}
 		},

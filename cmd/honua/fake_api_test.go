@@ -176,7 +176,7 @@ func (f *fakeAPI) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest)
 	stopped := d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_FAILED || d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_ROLLED_BACK
 	response := &pb.WaitForCommitResponse{Environment: e, AppliedIndex: last.GetIndex()}
 	switch {
-	case strings.HasPrefix(e.GetDeployedCommit(), r.GetCommit()):
+	case strings.HasPrefix(e.GetDeployedCommit(), r.GetCommit()), strings.HasPrefix(e.GetSyncedCommit(), r.GetCommit()):
 		response.State = pb.CommitState_COMMIT_STATE_SERVED
 	case stopped && strings.HasPrefix(d.GetCommit(), r.GetCommit()):
 		response.State = pb.CommitState_COMMIT_STATE_FAILED

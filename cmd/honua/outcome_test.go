@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -46,6 +47,24 @@ func TestSync(t *testing.T) {
 				t.Errorf("exit code %d\n%s%s", got.code, got.out, got.err)
 			}
 		})
+	}
+}
+
+// After a revert, the newest commit has the files of the active deployment, and gets no deployment of its own.
+func TestCommandsNameTheSameServedCommit(t *testing.T) {
+	api := sampleAPI()
+	reverted := &pb.Environment{Name: "production", DeployedCommit: commitA, SyncedCommit: commitB, LatestCommit: commitB}
+	api.environments = []*pb.Environment{reverted}
+	api.watched = []*pb.WatchEnvironmentsResponse{{Index: 43, Environment: reverted, PollGeneration: 2}}
+	address := api.serve(t)
+	for _, line := range []string{"environment sync production", "environment wait production --commit abc789b"} {
+		if got := honuaAt(t, address, line); got.out != "production serves def456a, which has the same files as abc789b\n" {
+			t.Errorf("honua %s: %+v", line, got)
+		}
+	}
+	status := honuaAt(t, address, "status").out
+	if !regexp.MustCompile(`(?m)^production +(\w+ +)*?def456a`).MatchString(status) {
+		t.Errorf("honua status:\n%s", status)
 	}
 }
 

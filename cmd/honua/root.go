@@ -100,6 +100,7 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 	}
 	cli.AcceptDays(root)
 	cli.ExplainUsage(root)
+	cli.PlainSwitches(root)
 	return root
 }
 

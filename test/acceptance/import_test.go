@@ -48,7 +48,7 @@ func TestImportIsHistory(t *testing.T) {
 	if err := json.Unmarshal([]byte(c.CLI("environment", "import", path, "-o", "json").Expect(t, 0).Out), &said); err != nil {
 		t.Fatal(err)
 	}
-	if said.Imported != 2 || said.Records != 2 || !strings.Contains(said.Next, "serves "+head[:7]+" already") {
+	if said.Imported != 2 || said.Records != 2 || !strings.HasPrefix(said.Next, "nothing: ") || !strings.HasSuffix(said.Next, head[:7]) {
 		t.Errorf("%+v", said)
 	}
 	if out := c.CLI("environment", "import", path).Expect(t, 0).Out; !strings.Contains(out, "0 of 2 records imported; 2 known already") {

@@ -42,7 +42,7 @@ func TestTablesAreComparedOnRequest(t *testing.T) {
 	id, _ = deploy("wells_next")
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ui/deployments/" + id)
-	p.shows("nobody has looked for contact details: wells")
+	p.shows("has not searched for phone numbers and email addresses: wells")
 	p.shows("up to 20,000 each")
 	p.shows(fmt.Sprintf("wells in main (PostgreSQL, 127.0.0.1:%d) and wells_next in main", server.Port))
 	p.await("both maps, each with all wells", "['now', 'after'].every((side) => document.querySelector('#map-' + side)?.dataset.features === '4')")

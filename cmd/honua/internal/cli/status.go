@@ -60,7 +60,7 @@ func PrintLeaderLine(w io.Writer, status view.ClusterStatus) {
 	case !status.Founded():
 		fmt.Fprintf(w, "NO CLUSTER YET: %s belongs to none\n\n", status.NodeID)
 	case !status.Led():
-		fmt.Fprintf(w, "NO LEADER: %d voters have to reach each other; nodes serve what they have\n\n", status.Quorum)
+		fmt.Fprintf(w, "NO LEADER: %d voters have to reach each other; the nodes keep serving their layers\n\n", status.Quorum)
 	default:
 		fmt.Fprintf(w, "Leader %s, term %d, quorum %d, format %d, answered by %s at index %d\n\n",
 			status.LeaderID, status.Term, status.Quorum, status.Format, status.NodeID, status.AppliedIndex)

@@ -14,7 +14,11 @@ import (
 
 // NewSettingsCommand returns `honua settings`.
 func NewSettingsCommand(s *cli.Session) *cobra.Command {
-	return cli.NewGroup("settings", "Show and change the settings that all nodes share", newSettingsShowCommand(s), newSettingsApplyCommand(s))
+	group := cli.NewGroup("settings", "Show and change the settings that all nodes share", newSettingsShowCommand(s), newSettingsApplyCommand(s))
+	group.Long = `Show and change the settings that all nodes of a running cluster share.
+
+To check one node's appsettings.json, run honua config check.`
+	return group
 }
 
 func newSettingsShowCommand(s *cli.Session) *cobra.Command {

@@ -28,6 +28,8 @@ func NewCaptureCommand(s *cli.Session) *cobra.Command {
 		newCaptureRollbackCommand(s),
 		newCaptureEraseCommand(s),
 	)
+	group.Long = `A capture is a copy of a database table's rows, which the nodes serve instead of the table. Like a commit, it is
+checked before it is published, and can be rolled back.`
 	group.Aliases = []string{"captures"}
 	return group
 }

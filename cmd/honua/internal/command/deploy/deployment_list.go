@@ -15,8 +15,12 @@ func newDeploymentListCommand(s *cli.Session) *cobra.Command {
 	var environment string
 	var limit uint32
 	command := &cobra.Command{
-		Use:     "list",
-		Short:   "List deployments, the newest first",
+		Use:   "list",
+		Short: "List deployments, the newest first",
+		Long: `List deployments, one on each line, the newest first.
+
+For the steps that each one went through, run honua deployment history.
+For what was served when, including rollbacks and restores, run honua environment history.`,
 		Example: "  honua deployment list -e production\n  honua deployment list --limit 0 -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -38,8 +42,12 @@ func newDeploymentHistoryCommand(s *cli.Session) *cobra.Command {
 	var environment string
 	var limit uint32
 	command := &cobra.Command{
-		Use:     "history [-e ENVIRONMENT]",
-		Short:   "Show the deployments of an environment, with their results",
+		Use:   "history [-e ENVIRONMENT]",
+		Short: "Show an environment's deployments, with the steps of each",
+		Long: `Show an environment's newest deployments, each with its result and the steps that it went through.
+
+For a table with one line for each deployment, run honua deployment list.
+For what was served when, including rollbacks and restores, run honua environment history.`,
 		Example: "  honua deployment history -e production",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -93,7 +93,7 @@ func watchEvents(ctx context.Context, s *cli.Session, request *pb.WatchDeploymen
 		if !errors.Is(err, client.ErrGap) {
 			return err
 		}
-		fmt.Fprintf(s.Err, "Some events are not kept any more (%s); going on with the present.\n", client.Message(err))
+		fmt.Fprintf(s.Err, "Some events are no longer retained (%s); continuing from the current state.\n", client.Message(err))
 		request.AfterIndex = 0
 		request.ResumeToken = ""
 	}

@@ -61,9 +61,9 @@ func newDrift(e view.Environment, nodes []view.NodeDrift) driftView {
 		SyncStatus: e.SyncStatus, Health: e.Health, Findings: []string{}, Corrected: []string{}, Nodes: nodes,
 	}
 	if p := e.Planning; p != nil {
-		d.found("Git asks for %s, deployed is %s: %s", view.Short(p.Commit), orNothing(view.Short(e.DeployedCommit)), p.Description)
+		d.found("the newest commit is %s, but the environment serves %s: %s", view.Short(p.Commit), orNothing(view.Short(e.DeployedCommit)), p.Description)
 	} else if e.SyncStatus == "OutOfSync" {
-		d.found("Git asks for %s, deployed is %s%s", view.Short(e.LatestCommit), orNothing(view.Short(e.DeployedCommit)), whyOutOfSync(e))
+		d.found("the newest commit is %s, but the environment serves %s%s", view.Short(e.LatestCommit), orNothing(view.Short(e.DeployedCommit)), whyOutOfSync(e))
 	}
 	for _, n := range nodes {
 		d.node(e, n)
@@ -79,12 +79,12 @@ func (d *driftView) found(format string, args ...any) {
 func (d *driftView) node(e view.Environment, n view.NodeDrift) {
 	switch {
 	case n.Error != "":
-		d.found("node %s does not say: %s", n.NodeID, n.Error)
+		d.found("node %s did not report: %s", n.NodeID, n.Error)
 		return
 	case n.ActivationIndex != e.ActivationIndex:
-		d.found("node %s serves activation %d, decided is %d", n.NodeID, n.ActivationIndex, e.ActivationIndex)
+		d.found("node %s serves activation %d instead of %d", n.NodeID, n.ActivationIndex, e.ActivationIndex)
 	case n.Digest != e.ActiveDigest && n.Digest != "":
-		d.found("node %s serves digest %s, decided is %s", n.NodeID, view.Short(n.Digest), view.Short(e.ActiveDigest))
+		d.found("node %s serves digest %s instead of %s", n.NodeID, view.Short(n.Digest), view.Short(e.ActiveDigest))
 	}
 	for _, f := range n.Findings {
 		text := fmt.Sprintf("node %s: %s %s: %s", n.NodeID, driftObject(f.Kind), f.Object, f.Message)
@@ -137,7 +137,7 @@ func printDrift(s *cli.Session, d driftView, exitCode bool) error {
 			fmt.Fprintf(w, "  - %s\n", terminal.Line(finding))
 		}
 		for _, corrected := range d.Corrected {
-			fmt.Fprintf(w, "  - put right: %s\n", terminal.Line(corrected))
+			fmt.Fprintf(w, "  - repaired: %s\n", terminal.Line(corrected))
 		}
 		printRows(w, d.Rows)
 		return nil

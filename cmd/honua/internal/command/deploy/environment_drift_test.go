@@ -26,8 +26,8 @@ func TestDriftNamesWhatDiffers(t *testing.T) {
 		n1, {NodeID: "n2", ActivationIndex: 3, Digest: "d3"}, {NodeID: "n3", ActivationIndex: 4, Digest: "d5"}, {NodeID: "n4", Error: "refused"},
 	})
 	want := []string{
-		"Git asks for 0123456, deployed is abcdef0", "node n1: layer cities: gone", "node n2 serves activation 3, decided is 4",
-		"node n3 serves digest d5, decided is d4", "node n4 does not say: refused",
+		"the newest commit is 0123456, but the environment serves abcdef0", "node n1: layer cities: gone", "node n2 serves activation 3 instead of 4",
+		"node n3 serves digest d5 instead of d4", "node n4 did not report: refused",
 	}
 	if !d.Drift || !slices.Equal(d.Findings, want) {
 		t.Errorf("%q", d.Findings)
@@ -39,7 +39,7 @@ func TestDriftNamesWhatDiffers(t *testing.T) {
 
 func TestDriftSaysWhyGitIsAhead(t *testing.T) {
 	ahead := view.Environment{SyncStatus: "OutOfSync", LatestCommit: "0123456789", DeployedCommit: "abcdef0123"}
-	const base = "Git asks for 0123456, deployed is abcdef0"
+	const base = "the newest commit is 0123456, but the environment serves abcdef0"
 	paused := ahead
 	held := ahead
 	waiting := ahead

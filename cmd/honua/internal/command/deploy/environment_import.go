@@ -134,16 +134,16 @@ func afterImport(commit string, e *pb.Environment) string {
 	case commit == "":
 		return ""
 	case holds(e, commit):
-		return fmt.Sprintf("nothing: %s serves %s already", name, view.Short(commit))
+		return "nothing: " + servesFilesOf(e, commit)
 	case e.GetCurrentDeployment().GetState() == pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL && strings.HasPrefix(e.GetCurrentDeployment().GetCommit(), commit):
 		return "honua deployment approve " + e.GetCurrentDeployment().GetId()
 	case strings.HasPrefix(e.GetLatestCommit(), commit):
 		return fmt.Sprintf("honua environment sync %s: %s is the head of %s and not served yet", name, view.Short(commit), e.GetBranch())
 	case e.GetDeployedCommit() == "":
-		return fmt.Sprintf("%s serves nothing yet and the file says %s: honua environment sync %s deploys the head of %s; "+
-			"to have that commit, make it the head with git revert", name, view.Short(commit), name, e.GetBranch())
+		return fmt.Sprintf("%s serves nothing yet, and the state file names %s: honua environment sync %s deploys the head of %s; "+
+			"to serve that commit instead, undo the later ones with git revert", name, view.Short(commit), name, e.GetBranch())
 	default:
-		return fmt.Sprintf("%s serves %s, the file says %s: if that is to be served again, bring the branch back to it with git revert",
+		return fmt.Sprintf("%s serves %s, but the state file names %s: to serve that commit again, undo the later ones with git revert",
 			name, view.Short(e.GetDeployedCommit()), view.Short(commit))
 	}
 }

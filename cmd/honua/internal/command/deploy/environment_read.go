@@ -204,8 +204,12 @@ func newEnvironmentHistoryCommand(s *cli.Session) *cobra.Command {
 	var read cli.ReadFlags
 	var limit uint32
 	command := &cobra.Command{
-		Use:     "history ENVIRONMENT",
-		Short:   "List what an environment served, the newest first",
+		Use:   "history ENVIRONMENT",
+		Short: "List what an environment served, the newest first",
+		Long: `List each deployment, rollback and restore that changed what an environment serves, the newest first.
+
+For all deployments, including those that wait or have failed, run honua deployment list.
+For the steps that each one went through, run honua deployment history.`,
 		Example: "  honua environment history production",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

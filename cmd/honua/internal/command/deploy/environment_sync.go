@@ -33,7 +33,7 @@ its layers stay on hold.`,
 			return syncEnvironment(cmd.Context(), s, &write, request)
 		},
 	}
-	command.Flags().BoolVar(&liftHold, "lift-hold", false, "deploy what was rejected, failed or rolled back before")
+	command.Flags().BoolVar(&liftHold, "lift-hold", false, "propose a commit again that was set aside; its layers stay on hold")
 	write.Register(command.Flags())
 	write.RegisterWait(command.Flags())
 	return command
@@ -57,7 +57,7 @@ func syncEnvironment(ctx context.Context, s *cli.Session, write *cli.WriteFlags,
 		return err
 	}
 	if write.Async {
-		return printSync(s, syncView{Generation: answer.GetGeneration(), Outcome: syncRunning.String(), Message: "a poll was asked for"})
+		return printSync(s, syncView{Generation: answer.GetGeneration(), Outcome: syncRunning.String(), Message: "the leader will poll Git now"})
 	}
 	end, err := untilSynced(ctx, s, request.GetEnvironment(), answer)
 	if err != nil {

@@ -124,7 +124,9 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 	warnUnreviewed(ctx, s, last)
 	warnUnconfirmed(ctx, s, last)
 	commit = strings.ToLower(commit)
-	if !strings.HasPrefix(last.GetDeployedCommit(), commit) && !strings.HasPrefix(last.GetSyncedCommit(), commit) {
+	if holds(last, commit) {
+		state = servesFilesOf(last, commit)
+	} else {
 		state += ", which includes " + view.Short(commit)
 		if last.GetPollError() != "" || last.GetPollPending() {
 			fmt.Fprintln(s.Err, "Warning: Git has not responded, so this result rests on the last successful poll")

@@ -45,7 +45,7 @@ func listNotifications(ctx context.Context, s *cli.Session, consistency pb.Consi
 
 func notificationTable(s *cli.Session, w io.Writer, list []view.Notification) error {
 	if len(list) == 0 {
-		_, err := fmt.Fprintln(w, "nobody gets messages: name targets under Notifications in the nodes' settings")
+		_, err := fmt.Fprintln(w, "no notifications are configured: add targets under Notifications in the nodes' settings")
 		return err
 	}
 	const narrow = 6

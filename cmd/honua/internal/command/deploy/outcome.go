@@ -50,7 +50,7 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 	case latest != "" && current.GetCommit() == latest && current.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_FAILED:
 		return currentOutcome(e, current)
 	case latest != "" && (latest == e.GetDeployedCommit() || latest == e.GetSyncedCommit()):
-		return syncDone, e.GetName() + " serves " + view.Short(latest)
+		return syncDone, servesFilesOf(e, latest)
 	}
 	current = latestDeployment(e)
 	sameDigest := e.GetLatestDigest() != "" && current.GetDigest() == e.GetLatestDigest() && !current.GetAncestryUnknown()
@@ -63,6 +63,16 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 		return syncHeld, fmt.Sprintf("%s is set aside: %s%s", view.Short(latest), hold.GetReason(), reasonsOf(current))
 	}
 	return syncRunning, fmt.Sprintf("%s: %s is on its way%s", e.GetName(), view.Short(latest), reasonsOf(current))
+}
+
+// servesFilesOf says that an environment has the files of a commit. Like `honua status`, it names the commit of the active
+// deployment as the served one. That is an earlier commit after a revert, or after a change to other environments.
+func servesFilesOf(e *pb.Environment, commit string) string {
+	text := e.GetName() + " serves " + view.Short(e.GetDeployedCommit())
+	if !strings.HasPrefix(e.GetDeployedCommit(), commit) {
+		text += ", which has the same files as " + view.Short(commit)
+	}
+	return text
 }
 
 // reasonsOf returns a suffix for a message: "; " followed by what d is waiting for. It returns "" if d is nil or is not
@@ -89,7 +99,7 @@ func latestDeployment(e *pb.Environment) *pb.Deployment {
 func currentOutcome(e *pb.Environment, current *pb.Deployment) (syncResult, string) {
 	switch current.GetState() {
 	case pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED:
-		return syncDone, e.GetName() + " serves " + view.Short(current.GetCommit())
+		return syncDone, servesFilesOf(e, current.GetCommit())
 	case pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL:
 		return syncAwaiting, current.GetId() + " awaits approval: honua deployment approve " + current.GetId()
 	case pb.DeploymentState_DEPLOYMENT_STATE_PENDING:

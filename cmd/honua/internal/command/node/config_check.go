@@ -16,7 +16,11 @@ import (
 
 // NewConfigCommand returns `honua config`.
 func NewConfigCommand(s *cli.Session) *cobra.Command {
-	return cli.NewGroup("config", "Check a node's appsettings.json", newConfigCheckCommand(s))
+	group := cli.NewGroup("config", "Check a node's appsettings.json", newConfigCheckCommand(s))
+	group.Long = `Check a node's appsettings.json on this machine.
+
+For the settings that a running cluster shares, see honua settings. To check a repository's layers, run honua validate.`
+	return group
 }
 
 func newConfigCheckCommand(s *cli.Session) *cobra.Command {

@@ -15,7 +15,11 @@ import (
 
 // NewNodeCommand returns `honua node`.
 func NewNodeCommand(s *cli.Session) *cobra.Command {
-	return cli.NewGroup("node", "Install a node on this machine", newInstallCommand(s), newStepCommand(s))
+	group := cli.NewGroup("node", "Install a node on this machine", newInstallCommand(s), newStepCommand(s))
+	group.Long = `Install a node on this machine.
+
+To list a cluster's nodes, run honua cluster status. To install all of them over SSH, run honua cluster apply.`
+	return group
 }
 
 func newInstallCommand(s *cli.Session) *cobra.Command {
