@@ -3,7 +3,7 @@
 # TOKEN_FILE. The token expires after an hour. If GitHub does not issue one, the file stays as it is.
 # It needs openssl, curl and jq. For GitHub Enterprise Server, set GITHUB_API_URL.
 set -euo pipefail
-umask 077
+umask 027 # the node reads the token as a member of the folder's group
 if (($# != 4)); then
   echo "usage: $0 CLIENT_ID INSTALLATION_ID KEY_FILE TOKEN_FILE" >&2
   exit 2

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -19,7 +20,10 @@ func (s *environments) RepublishEnvironment(ctx context.Context, r *pb.Republish
 	c.name("environment", r.GetEnvironment())
 	c.optionalName("approver", r.GetApprover())
 	c.reason(r.GetReason())
-	layers := c.layers(r.GetLayers())
+	var layers []string
+	if !slices.Contains(r.GetLayers(), fsm.AllLayers) { // that is how a wholly withheld environment lists its layers
+		layers = c.layers(r.GetLayers())
+	}
 	if err := c.err(); err != nil {
 		return nil, err
 	}

@@ -129,7 +129,9 @@ services:
       POSTGRES_DB: gis
       POSTGRES_USER: honua
       POSTGRES_PASSWORD_FILE: /run/secrets/postgres_password
-    secrets: [postgres_password]
+    secrets:
+      - postgres_password
+      - { source: postgres_reader.sql, target: /docker-entrypoint-initdb.d/20_reader.sql }
     volumes: ["postgres:/var/lib/postgresql/data"]
     networks: [data]
     healthcheck:
@@ -216,4 +218,5 @@ secrets:
   node3.key: { file: "${HONUA_SECRETS:-./secrets}/node3.key" }
   db_connection_string: { file: "${HONUA_SECRETS:-./secrets}/db_connection_string" }
   postgres_password: { file: "${HONUA_SECRETS:-./secrets}/postgres_password" }
+  postgres_reader.sql: { file: "${HONUA_SECRETS:-./secrets}/postgres_reader.sql" }
   grafana_password: { file: "${HONUA_SECRETS:-./secrets}/grafana_password" }

@@ -42,7 +42,7 @@ func TestReasonsOfRefusals(t *testing.T) {
 	n := newLab(t).open()
 	defer func() { _ = n.Close() }()
 	lost := &model.Model{Services: []model.Service{{ID: "s", Layers: []model.Layer{{ID: "l", DataSource: "gone"}}}}}
-	if built, err := n.build(t.Context(), labEnvironment, "d", "d1", lost, nil); err == nil || built != nil {
+	if built, err := n.build(t.Context(), labEnvironment, "d", "d1", lost, servedData{}); err == nil || built != nil {
 		t.Errorf("a layer without a data source became %+v", built)
 	}
 }

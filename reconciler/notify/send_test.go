@@ -339,10 +339,14 @@ func TestTooManyRequests(t *testing.T) {
 	}
 }
 
-func TestStatusDescriptionsAreShort(t *testing.T) {
-	_, description := statusOf(&fsm.Event{Kind: fsm.EventFailed, Reason: hostile})
-	if n := len([]rune(clip(line(description), statusText))); n > 140 {
-		t.Errorf("it has %d characters", n)
+// I40
+func TestStatusDescriptionsQuoteNobody(t *testing.T) {
+	kinds := []fsm.EventKind{fsm.EventApproval, fsm.EventApproved, fsm.EventCompleted, fsm.EventRolledBack, fsm.EventRejected, fsm.EventFailed}
+	for _, kind := range kinds {
+		_, description := statusOf(&fsm.Event{Kind: kind, Actor: "secret", Reason: "secret"})
+		if description == "" || strings.Contains(description, "secret") {
+			t.Errorf("%s: %q", kind, description)
+		}
 	}
 }
 

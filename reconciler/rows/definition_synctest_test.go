@@ -163,23 +163,6 @@ func TestNewColumnIsNoFinding(t *testing.T) {
 	})
 }
 
-func TestLostRowSecurityIsAFindingUntilItReturnsOrIsAccepted(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, &database{rows: 1}, model.Layer{ID: "wells"})
-		c.wantFindings("it never had any", 3, "")
-		c.database.rowSecurity = true
-		c.wantFindings("enabled", 1, "")
-		c.database.rowSecurity = false
-		c.wantFindings("recreated without it", 2, "row_security_removed")
-		c.database.rowSecurity = true
-		c.wantFindings("enabled again", 1, "")
-		c.database.rowSecurity = false
-		c.wantFindings("disabled", 2, "row_security_removed")
-		c.deploy(func(l *model.Layer, _ *model.DataSource) { l.Title = "All wells" })
-		c.wantFindings("accepted", 2, "")
-	})
-}
-
 func TestRecordedKeyLastsUntilTheTableOrIDColumnChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, &database{key: "id"}, model.Layer{ID: "wells", Table: "wells"})

@@ -50,6 +50,9 @@ func TestDocumentedStaging(t *testing.T) {
 
 	files := map[string]string{"yaml after": ".gitops/deployment-policy.yaml"}
 	for _, block := range pages.Of(t, "docs/guides/staging.md") {
+		if block.Info == "console tests" { // see TestDocumentedTestsAtAGate
+			continue
+		}
 		if file := files[block.Info]; file != "" {
 			check(os.WriteFile(filepath.Join(clone, file), []byte(block.Text), 0o600))
 		} else if block.Info == "json sections" {

@@ -62,7 +62,7 @@ func TestGitHubAppTokenIsRenewed(t *testing.T) {
 			t.Errorf("installation %s: token %q, %v\n%s", installation, token, err, out)
 		}
 	}
-	if info, err := os.Stat(tokenFile); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(tokenFile); err != nil || info.Mode().Perm() != 0o640 {
 		t.Errorf("the token's file: %v, %v", info, err)
 	}
 }

@@ -81,7 +81,7 @@ const (
 		RemoveDataFile CreateToken RevokeToken ApplySettings TestNotification RetryNotification SkipNotification RenewSession EndSession Join
 		GetPeerState Propose GetReadIndex Remove GetStateHash Transfer RaiseFormat ChangeKeyring Stage Verify GetNodeStatus InspectDrift FetchBlob
 		ConfirmLeaderLoss EndorseCandidate ReportTermEnd Leave CheckRepository Probe
-		TakeCaptures ApproveCapture RejectCapture RollbackCapture EraseCaptures RemoveEnvironment UnapproveDeployment`
+		TakeCaptures ApproveCapture RejectCapture RollbackCapture EraseCaptures RemoveEnvironment UnapproveDeployment ReportTest RepublishEnvironment`
 )
 
 // everyMethod returns the methods of all services, and fails for one that the lists above lack.

@@ -4,6 +4,7 @@ package system
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -82,6 +83,16 @@ func (w *watchedTown) wantFindingsKept(step string) {
 	w.awaitFindings(step)
 }
 
+// wantHydrantsRefused checks that no request shows the rows that row-level security hid.
+func (w *watchedTown) wantHydrantsRefused(nodes ...*harness.Node) {
+	w.t.Helper()
+	for _, n := range nodes {
+		if r, err := n.Get(w.t.Context(), "/ogc/collections/hydrants/items"); err != nil || r.Code != http.StatusServiceUnavailable {
+			w.t.Errorf("without row-level security, %s responds with %d: %s (%v)", n.ID, r.Code, r.Body, err)
+		}
+	}
+}
+
 // The node that restarts has no leader, and has never seen the table with its earlier key.
 func TestKeyAndRowSecurityAreRememberedByTheCluster(t *testing.T) {
 	w := &watchedTown{t: t, server: postgres.ForTest(t)}
@@ -97,8 +108,7 @@ func TestKeyAndRowSecurityAreRememberedByTheCluster(t *testing.T) {
 	w.awaitDeployed(first)
 	w.wantFindingsKept("the baselines")
 	w.sql("ALTER TABLE hydrants DISABLE ROW LEVEL SECURITY")
-	w.findings = append(w.findings, "hydrants row_security_removed")
-	w.awaitFindings("without row-level security")
+	w.wantHydrantsRefused(w.Nodes...)
 
 	w.AwaitEqualStates()
 	for _, n := range w.Nodes {
@@ -113,4 +123,5 @@ func TestKeyAndRowSecurityAreRememberedByTheCluster(t *testing.T) {
 		}
 		return err
 	})
+	w.wantHydrantsRefused(w.Nodes[0])
 }

@@ -172,7 +172,7 @@ export const change = (method, request) => send('DeploymentService', method, sig
 function actor(method) {
   const name = localStorage.getItem('actor') || '';
   if (!name) return {};
-  return /^(Approve|Reject)/.test(method) ? { approver: name } : { actor: name };
+  return /^(Approve|Reject|Republish)/.test(method) ? { approver: name } : { actor: name };
 }
 
 // paused says who paused an environment, why and until when.

@@ -34,6 +34,12 @@ func main() {
 	}
 }
 
+// createReader creates the role with which the nodes read. A superuser would bypass row-level security.
+const createReader = `CREATE ROLE honua_reader LOGIN PASSWORD '%s';
+GRANT SELECT ON ALL TABLES IN SCHEMA public TO honua_reader;
+ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO honua_reader;
+`
+
 func makeSecrets(directory string) error {
 	if _, err := os.Stat(directory); !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s is there already: %w", directory, errors.Join(fs.ErrExist, err))
@@ -47,8 +53,9 @@ func makeSecrets(directory string) error {
 	password := hex.EncodeToString(random(16))
 	for name, content := range map[string]string{
 		"gossip.key":           base64.StdEncoding.EncodeToString(random(32)) + "\n",
-		"postgres_password":    password,
-		"db_connection_string": "Host=postgres;Database=gis;Username=honua;Password=" + password,
+		"postgres_password":    hex.EncodeToString(random(16)),
+		"postgres_reader.sql":  fmt.Sprintf(createReader, password),
+		"db_connection_string": "Host=postgres;Database=gis;Username=honua_reader;Password=" + password,
 		"grafana_password":     hex.EncodeToString(random(16)),
 	} {
 		if err := os.WriteFile(filepath.Join(directory, name), []byte(content), 0o600); err != nil {
@@ -108,6 +115,9 @@ func hand(directory string) error {
 			return err
 		}
 	}
-	// Grafana runs as 472.
+	// PostgreSQL runs as 999, and Grafana as 472.
+	if err := os.Chown(filepath.Join(directory, "postgres_reader.sql"), 999, 999); err != nil {
+		return err
+	}
 	return os.Chown(filepath.Join(directory, "grafana_password"), 472, 0)
 }

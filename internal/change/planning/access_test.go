@@ -1,7 +1,6 @@
 package planning
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -9,22 +8,20 @@ import (
 
 // I40
 func TestWhichEnvironmentsArePrivateByDefault(t *testing.T) {
-	several := []string{"production", "staging", "dev", "qa"}
 	for name, test := range map[string]struct {
 		defaults    AccessDefaults
 		environment string
-		all         []string
 		want        bool
 	}{
-		"production":              {environment: "production", all: several},
-		"another name":            {environment: "qa", all: several},
-		"staging":                 {environment: "staging", all: several, want: true},
-		"a short name":            {environment: "dev", all: several, want: true},
-		"the only environment":    {environment: "staging", all: []string{"staging"}},
-		"honua dev":               {defaults: AccessDefaults{OpenPreviews: true}, environment: "staging", all: several},
-		"enforced authentication": {defaults: AccessDefaults{Enforced: true}, environment: "production", all: several, want: true},
+		"production":              {environment: "production"},
+		"its short name":          {environment: "prod"},
+		"another name":            {environment: "qa", want: true},
+		"a name like it":          {environment: "production-copy", want: true},
+		"staging":                 {environment: "staging", want: true},
+		"honua dev":               {defaults: AccessDefaults{OpenPreviews: true}, environment: "staging"},
+		"enforced authentication": {defaults: AccessDefaults{Enforced: true}, environment: "production", want: true},
 	} {
-		if got := test.defaults.PrivateAmong(test.environment, slices.Values(test.all)); got != test.want {
+		if got := test.defaults.PrivateByName(test.environment); got != test.want {
 			t.Errorf("%s: private is %t", name, got)
 		}
 	}

@@ -116,7 +116,6 @@ func rollBackAndRestore(s *site, r *stranger) {
 	restore := func(texts ...string) {
 		s.stop()
 		s.install("--paused")
-		s.run("honua environment pause --all --reason restore")
 		s.run("honua cluster snapshot restore ../night.snap --reason loss --yes", texts...)
 	}
 	restore()

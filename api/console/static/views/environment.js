@@ -12,6 +12,7 @@ import { approvers, deploymentTable, pager } from './deployments.js';
 import { layerLink } from './layercard.js';
 import { catalog, portalLink } from './layers.js';
 import { policySection } from './policy.js';
+import { republishButton } from './withheld.js';
 import { showRollbackPlan, undone } from './rollback.js';
 import { rowsNotice } from './rows.js';
 import { syncBadge, syncButton } from './sync.js';
@@ -159,6 +160,7 @@ function buttons(e, activations, known) {
       }),
     e.pause && action({ ...common, label: 'End all pauses', role: 'deployer', method: 'ResumeEnvironment', confirm: 'This also ends the pauses of other people.', request: () => ({ environment: e.name, force: true }), done: resumed }),
     rollBack(e, activations, known, { label: 'Roll back' }),
+    republishButton(e),
     activations.length > 1 && h('a.button', { href: `/ui/environments/${encodeURIComponent(e.name)}/compare` }, 'Compare'),
   ].filter(Boolean);
   return all.length > 0 && h('div.buttons', { 'data-key': 'buttons' }, all);

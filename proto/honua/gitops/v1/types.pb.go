@@ -4856,7 +4856,7 @@ type RowFinding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The id of the layer.
 	Layer string `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
-	// `layer_empty`, `row_security_removed`, `check_failed` or `stale`.
+	// `layer_empty`, `check_failed` or `stale`.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// Has counts and column names, and never a value.
 	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`

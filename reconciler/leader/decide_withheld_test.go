@@ -11,21 +11,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// I40
-func TestAllLayersStayPrivateIfTheirIDsExceed64KiB(t *testing.T) {
-	for size, fits := range map[int]bool{64<<10 - 1: true, 64 << 10: true, 64<<10 + 1: false} {
-		ids := slices.Repeat([]string{strings.Repeat("a", 64)}, 1023)
-		ids = append(ids, strings.Repeat("z", size-1023*64))
-		want := []string{fsm.AllLayers}
-		if fits {
-			want = slices.Clone(ids)
-		}
-		if got := limitHidden(ids); !slices.Equal(got, want) {
-			t.Errorf("%d bytes: got %d entries, want %d", size, len(got), len(want))
-		}
-	}
-}
-
 // I40. The head removes parks and roads, and shows wells.
 func TestHeadHidesFurtherLayersOnlyAfterARestore(t *testing.T) {
 	active := modeltest.FromText("parks p=1; roads r=2; wells w=3")
@@ -42,7 +27,7 @@ func TestHeadHidesFurtherLayersOnlyAfterARestore(t *testing.T) {
 		"after a restore":            {fsm.Environment{AwaitsHead: true}, "parks roads"},
 		"after a restore, one shown": {fsm.Environment{AwaitsHead: true, HiddenLayers: []string{"wells"}}, "parks roads"},
 	} {
-		if got := strings.Join(stillHidden(fsm.New(), &test.env, active, head), " "); got != test.want {
+		if got := strings.Join(slices.Compact(slices.Sorted(slices.Values(stillHidden(Inputs{State: fsm.New()}, &test.env, active, head)))), " "); got != test.want {
 			t.Errorf("%s: %q stay private, want %q", name, got, test.want)
 		}
 	}
