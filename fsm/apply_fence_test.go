@@ -33,6 +33,7 @@ var callers = map[protoreflect.Name]bool{
 	"ReserveData": true, "RecordData": true, "RecordProgress": true, "RemoveEnvironment": true,
 	"RecordCaptureImports": true, "RequestCapture": true, "ApproveCaptureCommand": true, "RejectCaptureCommand": true, "RollbackCaptureCommand": true,
 	"EraseCapturesCommand": true, "UnapproveCommand": true, "ReportLostActivation": true, "EndHoldCommand": true,
+	"ReportTestCommand": true, "RepublishCommand": true,
 }
 
 func TestI10StaleTerm(t *testing.T) {

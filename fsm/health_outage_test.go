@@ -57,7 +57,7 @@ func TestOutageOfANodeIsReportedOnce(t *testing.T) {
 	if e := l.undelivered("pager"); e[0].NodeID != "b" || e[1].NodeID != "b" || e[2].NodeID != "c" {
 		t.Errorf("the events name %s, %s and %s", e[0].NodeID, e[1].NodeID, e[2].NodeID)
 	}
-	l.waits("all", "completed staging")
+	l.waits("all", "completed staging", "paused")
 }
 
 func TestOutagesOfARollingRestartAreNotReported(t *testing.T) {

@@ -168,8 +168,8 @@ func TestRestoreKeepsMessages(t *testing.T) {
 	l.pauses(1)
 	before := l.undelivered("a")
 	l.ok(l.restore(l.bringBackup(backup, fsm.MaxChunk), false))
-	l.waits("a", "paused staging", "resumed staging")
-	l.waits("b", "paused staging", "resumed staging")
+	l.waits("a", "paused staging", "resumed staging", "paused")
+	l.waits("b", "paused staging", "resumed staging", "paused")
 	if after := l.undelivered("a"); after[0].ID != before[0].ID {
 		t.Errorf("event %s became %s", before[0].ID, after[0].ID)
 	}
@@ -187,7 +187,7 @@ func TestRestoreOnANewClusterTakesMessages(t *testing.T) {
 	from.ok(from.deliver("a", delivered))
 	l := newRestoreLab(t, "other", "lab")
 	l.ok(l.restore(l.bringBackup(from.save(), fsm.MaxChunk), false))
-	l.waits("a", "resumed staging")
+	l.waits("a", "resumed staging", "paused")
 	got := l.undelivered("a")[0].ID
 	if want := from.undelivered("a")[0].ID; got != want {
 		t.Errorf("event %s became %s", want, got)

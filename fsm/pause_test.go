@@ -69,7 +69,9 @@ func playPauses(t *testing.T, enabled uint32, name, steps string) []string {
 	}
 	var owners []string
 	for _, p := range pause.All() {
-		owners = append(owners, p.Actor)
+		if p.Actor != fsm.RestoreActor { // see TestEveryRestorePausesUntilAnybodyResumes
+			owners = append(owners, p.Actor)
+		}
 		if p.Since > l.now {
 			t.Errorf("%s: the pause of %s begins in the future", steps, p.Actor)
 		}

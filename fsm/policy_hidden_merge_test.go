@@ -9,34 +9,26 @@ import (
 )
 
 // I40. "head:a,b" is a head that hides two layers, and "fail:a" the automatic rollback of a deployment that hid one.
-func TestHiddenLayersAccumulateUntilAHeadOrADeploymentDecides(t *testing.T) {
+func TestEachActivationAndEachValidHeadReplacesWhatIsWithheld(t *testing.T) {
 	serving := newLab(t)
 	serving.deploy("production", "c1")
 	serving.deploy("production", "c2")
 	serving.index += 200 // the lab skips its slowest checks in a long log
 	for steps, want := range map[string]string{
-		"head:b,a,b":                       "a b",
-		"head:a head:b":                    "b",
-		"head:a head:":                     "",
-		"head:a invalid":                   "a",
-		"head:* invalid":                   fsm.AllLayers,
-		"head:* head:a":                    "a",
-		"head:a rollback":                  "a",
-		"head:* rollback":                  fsm.AllLayers,
-		"head:a activate":                  "",
-		"head:* activate":                  "",
-		"activate fail:b,a":                "a b",
-		"activate fail:*":                  fsm.AllLayers,
-		"activate head:b,c fail:a,b":       "a b c",
-		"activate fail:a rollback":         "a",
-		"head:a backup head: restore":      "a",
-		"head:* backup head: restore":      fsm.AllLayers,
-		"backup head:* restore":            fsm.AllLayers,
-		"head:b,c backup head:a,b restore": "a b c",
-		"backup head:a restore restore":    "a",
+		"head:b,a,b":                 "a b",
+		"head:a head:b":              "b",
+		"head:a head:":               "",
+		"head:a invalid":             "a",
+		"head:* invalid":             fsm.AllLayers,
+		"head:* head:a":              "a",
+		"head:a activate":            "",
+		"head:* activate":            "",
+		"activate fail:b,a":          "a b",
+		"activate fail:*":            fsm.AllLayers,
+		"activate head:b,c fail:a,b": "a b",
+		"head:a rollback":            "",
 	} {
 		l := *serving
-		var backup []byte
 		for step := range strings.FieldsSeq(steps) {
 			verb, list, _ := strings.Cut(step, ":")
 			layers := strings.Fields(strings.ReplaceAll(list, ",", " "))
@@ -54,10 +46,6 @@ func TestHiddenLayersAccumulateUntilAHeadOrADeploymentDecides(t *testing.T) {
 			case "rollback":
 				l.ok(l.rollback("production", ""))
 				l.run("production", "")
-			case "backup":
-				backup = l.save()
-			case "restore":
-				l.ok(l.restore(l.bringBackup(backup, 1<<20), false))
 			}
 		}
 		if got := strings.Join(l.env("production").HiddenLayers, " "); got != want {

@@ -52,16 +52,52 @@ func TestRestoredEnvironmentIsPrivateUntilAHeadOrAResume(t *testing.T) {
 	}
 }
 
-// I37: a cluster that serves knows what it hides, so its readers lose nothing by a restore.
-func TestRestoreIntoAServingClusterKeepsOnlyItsHiddenLayers(t *testing.T) {
+// I37, I40: a cluster that serves withholds what the restore names, if that was compared with its active version.
+func TestRestoreIntoAServingClusterWithholdsWhatItsCommandSays(t *testing.T) {
+	compared := func(activation uint64) []*pb.WithheldValue {
+		return []*pb.WithheldValue{{Environment: "production", Activation: activation, Entries: []string{"homes"}}}
+	}
+	for name, test := range map[string]struct {
+		command *pb.RestoreBackup
+		want    []string
+	}{
+		"compared":                       {&pb.RestoreBackup{Withheld: compared(2)}, []string{"homes"}},
+		"compared with an older version": {&pb.RestoreBackup{Withheld: compared(1)}, []string{fsm.AllLayers}},
+		"not compared":                   {&pb.RestoreBackup{}, []string{fsm.AllLayers}},
+		"republished":                    {&pb.RestoreBackup{Withheld: compared(2), Republish: true}, nil},
+	} {
+		l := newLab(t)
+		l.deploy("production", "c1")
+		backup := l.save()
+		l.deploy("production", "c2")
+		test.command.UploadId = "u"
+		test.command.Digest = l.bringBackup(backup, 1000)
+		test.command.Reason = "a test"
+		l.ok(l.submit("ann", test.command))
+		if env := l.env("production"); env.PrivateUntilResume || env.AwaitsHead || !slices.Equal(env.HiddenLayers, test.want) {
+			t.Errorf("%s: %+v", name, env)
+		}
+	}
+}
+
+// I40
+func TestRepublishingEndsWhatIsWithheldOfTheNamedLayers(t *testing.T) {
 	l := newLab(t)
 	l.deploy("production", "c1")
-	backup := l.save()
-	l.ok(l.lead(&pb.CompareHead{Environment: "production", ExpectedSequence: l.env("production").Sequence, HiddenLayers: []string{"homes"}}))
-	l.ok(l.restore(l.bringBackup(backup, 1000), false))
-	if env := l.env("production"); env.PrivateUntilResume || env.AwaitsHead || !slices.Equal(env.HiddenLayers, []string{"homes"}) {
-		t.Errorf("%+v", env)
+	withheld := []string{"homes" + fsm.ColumnSeparator + "phone", "homes2", "wells"}
+	l.ok(l.lead(&pb.CompareHead{Environment: "production", ExpectedSequence: l.env("production").Sequence, HiddenLayers: withheld}))
+	republish := func(reason string, layers ...string) fsm.Result {
+		return l.submit("ann", &pb.RepublishCommand{Environment: "production", Reason: reason, Layers: layers})
 	}
+	l.refused(republish(""), fsm.ClassInvalid, fsm.CodeNoReason)
+	l.refused(republish("why", "homes", "roads"), fsm.ClassPrecondition, fsm.CodeNotWithheld)
+	l.ok(republish("why", "homes"))
+	if got := l.env("production").HiddenLayers; !slices.Equal(got, withheld[1:]) {
+		t.Errorf("%q stay withheld", got)
+	}
+	l.ok(republish("why"))
+	l.refused(republish("why"), fsm.ClassPrecondition, fsm.CodeNotWithheld)
+	l.replayed()
 }
 
 // I40: /ogc never falls to the environment that happens to be first by name.

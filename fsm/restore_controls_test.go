@@ -14,6 +14,7 @@ func TestI21RestoredDeploymentWaitsForASuccessfulPoll(t *testing.T) {
 	id := l.commit("production", "c2")
 	earlier := l.ok(l.submit("ann", &pb.RequestPoll{})).Value
 	l.ok(l.restore(l.bringBackup(l.save(), 1<<16), false))
+	l.resumeAfterRestore()
 	awaited := l.env("production").PollRequested
 	for _, poll := range []*pb.ObservePoll{
 		{Branch: "main", Generation: earlier}, // it began before the restore

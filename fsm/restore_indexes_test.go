@@ -53,7 +53,8 @@ func numberClasses() map[string]numberClass {
 			"Meta.AuditSequence", "Meta.Epoch", "Meta.Events", "Meta.Ordinal", "Meta.PollGeneration", "Meta.SettingsRevision",
 			"Node.Serves.Epoch", "Node.Serves.Index", "Request.Ordinal", "Request.Result.Sequence",
 			"layerTimes.Layers.Fingerprint", "Deployment.Base.Holds", "Environment.HoldsRevision", "Environment.LayerHolds.Ordinal",
-			"Environment.LayerHolds.Revision",
+			"Environment.LayerHolds.Revision", "Trial.Periods.From", "Trial.Periods.To", "TestResult.Number", "TestResult.Activation",
+			"TestResult.Through",
 		},
 	} {
 		for _, field := range fields {

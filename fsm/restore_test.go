@@ -36,9 +36,18 @@ func (l *lab) restore(digest string, force bool) fsm.Result {
 	return l.submit("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Force: force, Reason: "a test"})
 }
 
-// pollAfterRestore records the successful poll without which no deployment begins after a restore (I21).
+// resumeAfterRestore ends the pause that every restore begins.
+func (l *lab) resumeAfterRestore() {
+	l.t.Helper()
+	if pause := l.state.Meta().Freeze; pause != nil && pause.Actor == fsm.RestoreActor {
+		l.ok(l.submit("ann", &pb.ResumeCommand{All: true}))
+	}
+}
+
+// pollAfterRestore resumes, and records the successful poll without which no deployment begins after a restore (I21).
 func (l *lab) pollAfterRestore(head string) {
 	l.t.Helper()
+	l.resumeAfterRestore()
 	l.ok(l.lead(&pb.ObservePoll{Branch: "main", Head: head, Generation: l.state.Meta().PollGeneration, NextPollMs: l.now + 30*second}))
 }
 
@@ -215,5 +224,24 @@ func TestRestoreRefusals(t *testing.T) {
 	}
 	if r := l.ok(l.restore(l.bringBackup(foreign.save(), 5000), true)); r.Value != 0 || l.state.Meta().Epoch != 2 {
 		t.Fatalf("%+v", r)
+	}
+}
+
+// I40
+func TestEveryRestorePausesUntilAnybodyResumes(t *testing.T) {
+	same := newLab(t)
+	same.deploy("production", "c1")
+	backup := same.save()
+	for name, l := range map[string]*lab{"the same cluster": same, "a new cluster": newRestoreLab(t, "other", "lab")} {
+		for range 2 {
+			l.ok(l.restore(l.bringBackup(backup, 1000), false))
+			if pauses := l.state.Meta().Freeze.All(); len(pauses) != 1 || pauses[0].Actor != fsm.RestoreActor {
+				t.Errorf("%s has the pauses %+v", name, pauses)
+			}
+		}
+		l.ok(l.submit("grace", &pb.ResumeCommand{All: true}))
+		if pause := l.state.Meta().Freeze; pause != nil {
+			t.Errorf("%s stays paused: %+v", name, pause)
+		}
 	}
 }

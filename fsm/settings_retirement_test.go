@@ -48,6 +48,7 @@ func TestRemovedEnvironmentStaysRemovedAndKeepsItsIndex(t *testing.T) {
 		l.ok(l.restore(l.bringBackup(backup, 1<<16), false))
 	}
 
+	l.resumeAfterRestore()
 	l.applyEnvironments("production", "staging")
 	l.ok(l.lead(&pb.ObservePoll{Branch: "main", Generation: l.env("staging").PollRequested}))
 	l.deploy("staging", "c2")

@@ -68,6 +68,7 @@ func populatedFrom(from source, records int) *State {
 		c.removedNodes.put(filled[removedNode](from))
 		c.commitGraphs.put(filled[CommitGraph](from))
 		c.refusals.put(filled[RefusedVersion](from))
+		c.testResults.put(filled[TestResult](from))
 	}
 	return c.commit()
 }

@@ -139,7 +139,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"health": other, "sync_status": other, "holds": other, "reconciliations": other, "reconciliation_failures": other, "served_by": other,
 			"policy_digest": other, "kind": other, "waiting": other, "kept_private": other, "feeds_notice": other, "transfer": other, "data_warnings": other,
 			"done_bytes": "Done", "total_bytes": "Total", "description": other, "policy": other, "reexposed": other,
-			"private_by_default": other, "private_until_resume": other,
+			"withheld": other, "test_results": other, "private_by_default": other, "private_until_resume": other,
 			"faults": other, "row_findings": other, "newer_head": other, "captured_tables": other, "held_tables": other, "poll_pending": other,
 			"others": other, "rollback_target_id": other, "layer_holds": other,
 		}},

@@ -679,7 +679,7 @@ func TestAssetsAreSmall(t *testing.T) {
 	if kind := land.Header().Get("Content-Type"); land.Body.Len() > 80<<10 || kind != "application/json" {
 		t.Errorf("the outline of land has %d bytes of the type %s", land.Body.Len(), kind)
 	}
-	if scripts > 132<<10 {
+	if scripts > 134<<10 {
 		t.Errorf("the scripts have %d bytes", scripts)
 	}
 }

@@ -71,7 +71,7 @@ func sampledMetrics(t *testing.T) map[string]*dto.MetricFamily {
 		t.Fatal(err)
 	}
 	sampled := map[string]*dto.MetricFamily{}
-	for _, registry := range []prometheus.Gatherer{metrics.registry, delivered(t, rolledBack(t)), notified(t), captured(t)} {
+	for _, registry := range []prometheus.Gatherer{metrics.registry, delivered(t, rolledBack(t)), notified(t), captured(t), awaitingTest(t)} {
 		families, err := registry.Gather()
 		if err != nil {
 			t.Fatal(err)

@@ -79,12 +79,16 @@ func (n *Node) Notify(targets ...*pb.NotificationValue) {
 }
 
 // Gate makes production wait until development, on a branch, has been healthy for a time.
-func (n *Node) Gate(branch string, healthyFor time.Duration) {
+func (n *Node) Gate(branch string, healthyFor time.Duration, tests ...string) {
 	n.t.Helper()
+	canonical := "gate"
+	if len(tests) > 0 {
+		canonical = "{after: {environment: development, tests: [" + strings.Join(tests, ", ") + "]}}"
+	}
 	changed := settings()
 	changed.Environments[0].Branch = branch
 	changed.Environments[1].Policy = &pb.PolicyValue{
-		Canonical: []byte("gate"), After: &pb.GateValue{Environment: "development", HealthyForMs: healthyFor.Milliseconds()},
+		Canonical: []byte(canonical), After: &pb.GateValue{Environment: "development", HealthyForMs: healthyFor.Milliseconds()},
 	}
 	n.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: changed}}})
 }

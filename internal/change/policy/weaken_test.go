@@ -56,6 +56,7 @@ func TestI24EveryKeyNamesItsWeakeningAndSurvivesARollback(t *testing.T) {
 		{"after: {environment: staging}", "", "after", ""},
 		{gate, "after: {environment: staging, healthyFor: 1h}", "after", ""},
 		{gate, "after: {environment: staging, healthyFor: 2h, feeds: [buses]}", "after", ""},
+		{"after: {environment: staging, tests: [smoke, tiles]}", "after: {environment: staging, tests: [smoke]}", "after", ""},
 		{gate, "after: {environment: test, healthyFor: 2h}", "after", "after"},
 		{"removedFeaturesRisk: {share: 0.1, risk: High}", "", "removedFeaturesRisk", ""},
 		{"removedFeaturesRisk: {share: 0.3, risk: High}", "removedFeaturesRisk: {share: 0.3, risk: Low}", "removedFeaturesRisk", ""},

@@ -27,7 +27,7 @@ func TestSettingsApplyAsksBeforeItWeakensOrRetires(t *testing.T) {
 		{"", func(s *pb.Settings) { s.Environments[1].VerificationMode = "required" }},
 		{"", func(s *pb.Settings) { s.Identities = map[string]string{"Ann@example.org": "ann"} }},
 		{"staging is retired", func(s *pb.Settings) { s.Environments = s.Environments[:1] }},
-		{"staging becomes public", func(s *pb.Settings) { s.Environments = s.Environments[1:] }},
+		{"production is retired", func(s *pb.Settings) { s.Environments = s.Environments[1:] }},
 		{"production weakens after", func(s *pb.Settings) { s.Environments[0].PolicyJson = "{}" }},
 		{"fewer signatures", func(s *pb.Settings) { s.Environments[0].VerificationMode = "warn" }},
 		{"fewer signatures", func(s *pb.Settings) { s.Environments[0].VerifyEveryCommit = false }},
