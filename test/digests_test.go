@@ -37,7 +37,6 @@ var digestInputs = []string{
 // unhashedTableUses are the functions whose use of Go's tables reaches no stored digest, each with the reason.
 var unhashedTableUses = map[string]string{
 	"internal/syntax/cqltext/terms.go newTerm strings.ToUpper":              "only keywords, functions and numbers",
-	"api/auth/identify.go grouped strings.ToLower":                          "compares names in memory",
 	"api/webhook/handler.go believed %q":                                    "a message",
 	"cluster/internal/applier/skip.go parseSkip strings.ToLower":            "hexadecimal digits",
 	"cmd/honua/internal/clusterapply/inspect.go platformOf strings.ToLower": "the name of an operating system",

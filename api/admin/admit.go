@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"log/slog"
 	"runtime/debug"
 
 	"google.golang.org/grpc"
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/network/remote"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -19,31 +21,39 @@ func (c *core) admit(ctx context.Context, method string) (context.Context, error
 	need, listed := methods[method]
 	switch {
 	case !listed:
-		return nil, c.deny(Identity{Source: source(ctx)}, method, "no rule allows this method")
+		return nil, c.deny(ctx, Identity{Source: source(ctx)}, method, "no rule allows this method")
 	case need.public:
 		return ctx, nil
 	}
 	identity, err := c.Authenticator.Identify(ctx)
-	if errors.Is(err, ErrUnverifiable) {
-		return nil, &problem{failure: NoQuorum, message: err.Error()}
-	}
 	if err != nil {
-		c.Logger.Warn("call without valid credentials", "method", method, "source", source(ctx), "error", err)
-		c.Denied(false)
-		return nil, &problem{failure: Unauthenticated, message: err.Error()}
+		if !errors.Is(err, ErrUnverifiable) {
+			c.callerLog.Write(ctx, slog.LevelWarn, remote.Host(source(ctx)), "call without valid credentials", "method", method, "source", source(ctx), "error", err)
+			c.Denied(false)
+		}
+		return nil, credentialsRefusal(err)
 	}
 	switch {
 	case need.node && !identity.Node:
-		return nil, c.deny(identity, method, "only nodes of the cluster may call this method")
+		return nil, c.deny(ctx, identity, method, "only nodes of the cluster may call this method")
 	case need.orBackup && identity.hasBackupRole():
 	case need.orBackup && identity.RoleIn(AllEnvironments) < need.least:
-		return nil, c.deny(identity, method, fmt.Sprintf("this needs the role backup, or %s in every environment", need.least))
+		return nil, c.deny(ctx, identity, method, fmt.Sprintf("this needs the role backup, or %s in every environment", need.least))
 	case need.everywhere && identity.RoleIn(AllEnvironments) < need.least:
-		return nil, c.deny(identity, method, fmt.Sprintf("this needs the role %s in every environment", need.least))
+		return nil, c.deny(ctx, identity, method, fmt.Sprintf("this needs the role %s in every environment", need.least))
 	case !need.node && identity.RoleIn("") < need.least:
-		return nil, c.deny(identity, method, fmt.Sprintf("this needs the role %s", need.least))
+		return nil, c.deny(ctx, identity, method, fmt.Sprintf("this needs the role %s", need.least))
 	}
 	return withIdentity(ctx, identity), nil
+}
+
+// credentialsRefusal returns the response to an error of the Authenticator. A client gives up if its credentials are wrong,
+// and tries the next node if this one cannot tell (I34).
+func credentialsRefusal(err error) error {
+	if errors.Is(err, ErrUnverifiable) {
+		return &problem{failure: NoQuorum, message: err.Error()}
+	}
+	return &problem{failure: Unauthenticated, message: err.Error()}
 }
 
 // checkNotRevoked refuses a call whose credentials were revoked since it was admitted. Call it after reading a state, so that
@@ -53,24 +63,28 @@ func (c *core) checkNotRevoked(ctx context.Context) error {
 	if identity := identityOf(ctx); identity.Node || !identity.authenticated() {
 		return nil
 	}
-	if _, err := c.Authenticator.Identify(ctx); errors.Is(err, ErrRevoked) {
+	_, err := c.Authenticator.Identify(ctx)
+	switch {
+	case errors.Is(err, ErrRevoked):
 		c.Denied(false)
-		return &problem{failure: Unauthenticated, message: err.Error()}
+	case !errors.Is(err, ErrUnverifiable): // a token that has left this node's state may get that error too
+		return nil
 	}
-	return nil
+	return credentialsRefusal(err)
 }
 
-func (c *core) deny(i Identity, method, why string) error {
+func (c *core) deny(ctx context.Context, i Identity, method, why string) error {
 	if i.RolesIncomplete {
-		why = "your groups cannot be fetched from the issuer, and your other roles do not allow this; try again later"
+		const unknown = "your groups cannot be fetched from the issuer, and your other roles do not allow this; try again later"
+		return &problem{failure: NoQuorum, message: unknown}
 	}
-	c.denied(i, method, why)
+	c.denied(ctx, i, method, why)
 	return &problem{failure: Denied, message: why}
 }
 
 // denied logs and counts a denied attempt. It also records that of a known caller in the audit.
-func (c *core) denied(i Identity, method, why string) {
-	c.Logger.Warn("call denied", "method", method, "identity", i.Name, "source", i.Source, "reason", why)
+func (c *core) denied(ctx context.Context, i Identity, method, why string) {
+	c.callerLog.Write(ctx, slog.LevelWarn, i.quotaKey(), "call denied", "method", method, "identity", i.Name, "source", i.Source, "reason", why)
 	c.Denied(i.authenticated())
 	if i.authenticated() {
 		c.denials.count(i, method, why)
@@ -90,7 +104,7 @@ func (c *core) permit(ctx context.Context, environment string, least Role) error
 		where = "in every environment"
 	}
 	method, _ := grpc.Method(ctx)
-	return c.deny(identity, method, fmt.Sprintf("this needs the role %s %s", least, where))
+	return c.deny(ctx, identity, method, fmt.Sprintf("this needs the role %s %s", least, where))
 }
 
 // mayRead checks whether a caller may see one environment. If environment is
@@ -156,6 +170,13 @@ func (c *core) stream(service any, s grpc.ServerStream, info *grpc.StreamServerI
 	admitted, err := c.admit(s.Context(), info.FullMethod)
 	if err != nil {
 		return err
+	}
+	if methods[info.FullMethod].watch {
+		end, err := c.watches.begin(identityOf(admitted).quotaKey())
+		if err != nil {
+			return err
+		}
+		defer end()
 	}
 	filtered := &filteredStream{ServerStream: s, ctx: admitted, core: c, authorizedBy: before.Index()}
 	// A restore replaces the tokens, and its caller must learn that it has succeeded.

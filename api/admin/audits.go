@@ -31,7 +31,7 @@ func (s *audits) ListAuditRecords(ctx context.Context, r *pb.ListAuditRecordsReq
 	if err != nil {
 		return nil, err
 	}
-	list := []string{"audit", r.GetEnvironment(), fmt.Sprint(r.GetAscending())}
+	list := withFilters(r, "audit", r.GetEnvironment(), fmt.Sprint(r.GetAscending()))
 	after, err := position(r.GetPageToken(), r.GetAfterSequence(), list...)
 	if err != nil {
 		return nil, err

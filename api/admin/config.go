@@ -65,8 +65,8 @@ type Config struct {
 	Register func(grpc.ServiceRegistrar)
 	// Options are further options of the server, such as a stats handler.
 	Options []grpc.ServerOption
-	// Login says where people sign in from a terminal. Everybody may read it. It may be nil.
-	Login *pb.GetLoginConfigResponse
+	// Login returns where people sign in from a terminal. Everybody may read it. It may be nil, and so may its result.
+	Login func() *pb.GetLoginConfigResponse
 	// ConsoleURL is the URL of this node's console, or "" if it is off.
 	ConsoleURL string
 	// Indexes has the columns of data files, for rollbacks and restores. Without it, they are unknown.
@@ -120,6 +120,10 @@ type Limits struct {
 	Idle time.Duration
 	// MaxHeaderBytes bounds the headers of a call. Default 64 KiB: a token can name a thousand groups.
 	MaxHeaderBytes uint32
+	// MaxWatches bounds the open watches of the node, because each costs CPU time at every change. Default 2000.
+	MaxWatches int
+	// MaxCallerWatches bounds those of one identity, or of one host if callers need no credentials. Default 250.
+	MaxCallerWatches int
 }
 
 // Validate checks the configuration and returns an error that wraps errConfig.
@@ -144,7 +148,8 @@ func (c Config) Validate() error {
 		return missing("HolderGuard")
 	case c.DiskGuard == nil:
 		return missing("DiskGuard")
-	case c.Limits.MaxMessageBytes < 0 || c.Limits.KeepaliveMin < 0 || c.Limits.Handshake < 0 || c.Limits.Call < 0 || c.Limits.Idle < 0:
+	case c.Limits.MaxMessageBytes < 0 || c.Limits.KeepaliveMin < 0 || c.Limits.Handshake < 0 || c.Limits.Call < 0 || c.Limits.Idle < 0,
+		c.Limits.MaxWatches < 0 || c.Limits.MaxCallerWatches < 0:
 		return fmt.Errorf("%w: a limit is negative", errConfig)
 	}
 	return nil
@@ -156,6 +161,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.PeerReports == nil {
 		c.PeerReports = &peerreport.Table{}
+	}
+	if c.Login == nil {
+		c.Login = func() *pb.GetLoginConfigResponse { return nil }
 	}
 	if c.Denied == nil {
 		c.Denied = func(bool) {}
@@ -194,6 +202,12 @@ func (l Limits) withDefaults() Limits {
 	}
 	if l.MaxHeaderBytes == 0 {
 		l.MaxHeaderBytes = 64 << 10
+	}
+	if l.MaxWatches == 0 {
+		l.MaxWatches = 2000
+	}
+	if l.MaxCallerWatches == 0 {
+		l.MaxCallerWatches = 250
 	}
 	return l
 }

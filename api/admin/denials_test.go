@@ -14,6 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -203,7 +206,7 @@ func TestDenialsAtTheEnd(t *testing.T) {
 func TestDenialSuggestsARetryWhenGroupsAreUnavailable(t *testing.T) {
 	a := serve(t, as(Identity{Name: "olga", Authentication: "oidc", Roles: map[string]Role{AllEnvironments: Viewer}, RolesIncomplete: true}))
 	_, err := a.environments.PauseEnvironment(t.Context(), &pb.PauseEnvironmentRequest{Environment: "production", Reason: "mine"})
-	if err == nil || !strings.Contains(err.Error(), "try again later") {
+	if status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "try again later") {
 		t.Error(err)
 	}
 }

@@ -44,7 +44,8 @@ func (s *deployments) ListDeployments(ctx context.Context, r *pb.ListDeployments
 	if err != nil {
 		return nil, err
 	}
-	before, err := position(r.GetPageToken(), ^uint64(0), "deployments", r.GetEnvironment())
+	list := withFilters(r, "deployments", r.GetEnvironment())
+	before, err := position(r.GetPageToken(), ^uint64(0), list...)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +63,7 @@ func (s *deployments) ListDeployments(ctx context.Context, r *pb.ListDeployments
 	})
 	response := &pb.ListDeploymentsResponse{Deployments: messages, AppliedIndex: state.Index()}
 	if more {
-		response.NextPageToken = pageToken(last.Ordinal, "deployments", r.GetEnvironment())
+		response.NextPageToken = pageToken(last.Ordinal, list...)
 	}
 	return response, nil
 }

@@ -77,7 +77,8 @@ func (s *environments) ListActivations(ctx context.Context, r *pb.ListActivation
 	if _, err := s.mayRead(ctx, r.GetEnvironment()); err != nil {
 		return nil, err
 	}
-	before, err := position(r.GetPageToken(), ^uint64(0), "activations", r.GetEnvironment())
+	list := withFilters(r, "activations", r.GetEnvironment())
+	before, err := position(r.GetPageToken(), ^uint64(0), list...)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +93,7 @@ func (s *environments) ListActivations(ctx context.Context, r *pb.ListActivation
 	messages, last, more := page(all, pageSize(r.GetPageSize()), activationMessage)
 	response := &pb.ListActivationsResponse{Activations: messages, AppliedIndex: state.Index()}
 	if more {
-		response.NextPageToken = pageToken(last.Index, "activations", r.GetEnvironment())
+		response.NextPageToken = pageToken(last.Index, list...)
 	}
 	return response, nil
 }

@@ -17,7 +17,7 @@ type identities struct {
 
 // GetLoginConfig says where people sign in from a terminal.
 func (s *identities) GetLoginConfig(context.Context, *pb.GetLoginConfigRequest) (*pb.GetLoginConfigResponse, error) {
-	return cmp.Or(s.Login, &pb.GetLoginConfigResponse{}), nil
+	return cmp.Or(s.Login(), &pb.GetLoginConfigResponse{}), nil
 }
 
 // GetIdentity returns the caller.

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/grpc/peer"
 
+	"github.com/honua-io/honua-gitops/internal/network/remote"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -93,21 +94,29 @@ func (i Identity) authenticated() bool {
 	return i.Name != "" && i.Authentication != "" && i.Authentication != authenticationNone
 }
 
+// quotaKey identifies a caller for its limits: by its name, or else by its host.
+func (i Identity) quotaKey() string {
+	if i.authenticated() {
+		return i.Name
+	}
+	return remote.Host(i.Source)
+}
+
 // revocable reports whether the replicated state can revoke the caller's credentials: a stored token, or a session.
 func (i Identity) revocable() bool { return i.TokenID != "" || i.Authentication == "oidc" }
 
 // Authenticator identifies callers.
 type Authenticator interface {
 	// Identify reads the credentials of a call from its context. Its error is
-	// shown to the caller as UNAUTHENTICATED and must not quote a secret.
+	// shown to the caller, and must not quote a secret. It is UNAUTHENTICATED, unless it wraps ErrUnverifiable.
 	Identify(ctx context.Context) (Identity, error)
 }
 
 var (
 	// ErrRevoked is wrapped by an Authenticator's error if the state does not have the credentials, or has revoked them.
 	ErrRevoked = errors.New("it was revoked")
-	// ErrUnverifiable is wrapped by an Authenticator's error if this node cannot tell yet, and another one may.
-	ErrUnverifiable = errors.New("this node cannot check the credentials until it has a leader")
+	// ErrUnverifiable is wrapped by an Authenticator's error if this node cannot tell now, and another one may.
+	ErrUnverifiable = errors.New("this node cannot check the credentials now")
 )
 
 // NoAuthentication lets everybody do everything, under the name they give. It

@@ -23,6 +23,8 @@ type access struct {
 	orBackup bool
 	// acts means that it has an effect which the leader does not authorise again.
 	acts bool
+	// watch means that the call lasts until its client leaves, and counts toward the limits of watches.
+	watch bool
 }
 
 // accessFor returns who may call a method that submits a command: whoever has the role for the command in some environment.
@@ -35,7 +37,7 @@ func accessFor(command *pb.Payload) access {
 var methods = map[string]access{
 	pb.DeploymentService_ListDeployments_FullMethodName:     {least: Viewer},
 	pb.DeploymentService_GetDeployment_FullMethodName:       {least: Viewer},
-	pb.DeploymentService_WatchDeployments_FullMethodName:    {least: Viewer},
+	pb.DeploymentService_WatchDeployments_FullMethodName:    {least: Viewer, watch: true},
 	pb.DeploymentService_PlanDeployment_FullMethodName:      {least: Viewer},
 	pb.DeploymentService_CancelDeployment_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_Cancel{}}),
 	pb.DeploymentService_RetryDeployment_FullMethodName:     accessFor(&pb.Payload{Command: &pb.Payload_Retry{}}),
@@ -50,7 +52,7 @@ var methods = map[string]access{
 	pb.EnvironmentService_GetEnvironment_FullMethodName:    {least: Viewer},
 	pb.EnvironmentService_ListActivations_FullMethodName:   {least: Viewer},
 	pb.EnvironmentService_CheckDrift_FullMethodName:        {least: Viewer},
-	pb.EnvironmentService_WatchEnvironments_FullMethodName: {least: Viewer},
+	pb.EnvironmentService_WatchEnvironments_FullMethodName: {least: Viewer, watch: true},
 	pb.EnvironmentService_SyncEnvironment_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_RequestPoll{}}),
 	pb.EnvironmentService_PauseEnvironment_FullMethodName:  accessFor(&pb.Payload{Command: &pb.Payload_Pause{}}),
 	pb.EnvironmentService_ResumeEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_Resume{}}),

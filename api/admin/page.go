@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // The limits of a page, in items and in bytes. A response must fit into the 4 MiB that gRPC clients accept by default.
@@ -32,6 +33,25 @@ const tokenFormat = 1
 func pageToken(position uint64, filters ...string) string {
 	b := append([]byte{tokenFormat}, fingerprint(filters)...)
 	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint64(b, position))
+}
+
+// pagingFields select no items: they may differ between the pages of a list, or name the list itself.
+var pagingFields = []protoreflect.Name{"page_size", "page_token", "consistency", "after_sequence", "environment", "ascending"}
+
+// withFilters adds to the name of a list every other field that a request sets, so that no new filter is forgotten.
+func withFilters(request proto.Message, list ...string) []string {
+	filters := proto.Clone(request).ProtoReflect()
+	filters.SetUnknown(nil)
+	for _, name := range pagingFields {
+		if field := filters.Descriptor().Fields().ByName(name); field != nil {
+			filters.Clear(field)
+		}
+	}
+	encoded, _ := proto.MarshalOptions{Deterministic: true}.Marshal(filters.Interface()) // it has just been decoded
+	if len(encoded) == 0 {
+		return list
+	}
+	return append(list, string(encoded))
 }
 
 // position reads a token. Without a token it returns start.

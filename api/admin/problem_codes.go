@@ -20,6 +20,10 @@ const (
 	codeTokenTooOld fsm.Code = "token_too_old"
 	// codeHistoryChanged means that the resume token is from before a restore or a recovery.
 	codeHistoryChanged fsm.Code = "history_changed"
+	// codeTooManyWatches means that the caller or the node has as many watches as it may.
+	codeTooManyWatches fsm.Code = "too_many_watches"
+	// codeTooManySyncs means that the caller has lifted holds too often.
+	codeTooManySyncs fsm.Code = "too_many_syncs"
 	// codeNoDeployment means that the environment has no deployment yet.
 	codeNoDeployment fsm.Code = "no_deployment"
 	// codeUnknownDataSource means that the version has no such data source.

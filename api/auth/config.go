@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
-	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
+	"github.com/honua-io/honua-gitops/internal/platform/quota"
 )
 
 // The ways in which a caller can prove an identity, as the audit spells them.
@@ -56,8 +56,6 @@ type Config struct {
 	// looked up there, so that a new token works on every node at once. If it is nil, only the state of this node
 	// counts.
 	Current func(context.Context) (*fsm.State, error)
-	// Joining reports whether this node has never caught up, and so has no tokens yet. It may be nil.
-	Joining func() bool
 	// Cluster is the name of the cluster, which the roles in certificates have to name. Required.
 	Cluster string
 	// Node reports whether a connection comes from another node. If it is nil, none does.
@@ -65,17 +63,12 @@ type Config struct {
 	// Trusted checks whether a client's certificates are still trusted. It is called for each call, because a
 	// connection can last longer than a certificate. If it is nil, they are trusted.
 	Trusted func(tls.ConnectionState) error
-	// Identities are the roles of identities, whose names are compared regardless of
-	// case. For a certificate they replace the roles inside it.
-	Identities map[string]Grants
-	// Groups are the roles of the groups in OIDC tokens.
-	Groups map[string]Grants
+	// Roles are those at the start; see Authenticator.SetRoles.
+	Roles
 	// AdminToken returns the token that works without the cluster's state, or "". It may be nil.
 	AdminToken func() (string, error)
 	// OIDC verifies JWTs. If it is nil, no JWT is accepted.
 	OIDC Verifier
-	// Workloads are the jobs whose own tokens are accepted.
-	Workloads []Workload
 	// Sessions verifies the sessions of people who signed in with a browser. If it is nil, no session is accepted.
 	Sessions *Sessions
 	// Now is the time by which tokens and certificates expire: the later of the cluster clock and the machine's. Default time.Now.
@@ -88,8 +81,9 @@ const AdminTokenIdentity = "admin-token"
 
 // Authenticator identifies callers. It implements admin.Authenticator.
 type Authenticator struct {
-	config     Config
-	identities map[string]Grants
+	config Config
+	roles  atomic.Pointer[Roles]
+	log    *quota.Log
 	// readers has the bearers of the tokens that were used last, by their hashes.
 	readers *lru.Cache[[sha256.Size]byte, *cachedReader]
 }
@@ -99,8 +93,6 @@ func New(c Config) (*Authenticator, error) {
 	switch {
 	case c.Tokens == nil:
 		return nil, fmt.Errorf("%w: Tokens is required", ErrConfig)
-	case slices.ContainsFunc(c.Workloads, func(w Workload) bool { return w.Issuer == nil || len(w.Claims) == 0 }):
-		return nil, fmt.Errorf("%w: a workload needs Issuer and Claims", ErrConfig)
 	case c.Cluster == "":
 		return nil, fmt.Errorf("%w: Cluster is required", ErrConfig)
 	}
@@ -110,10 +102,10 @@ func New(c Config) (*Authenticator, error) {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	a := &Authenticator{config: c, identities: make(map[string]Grants, len(c.Identities))}
+	a := &Authenticator{config: c, log: quota.NewLog(c.Logger)}
 	a.readers = lru.New[[sha256.Size]byte, *cachedReader](cachedReaders, cachedReaders)
-	for name, grants := range c.Identities {
-		a.identities[strings.ToLower(name)] = grants
+	if err := a.SetRoles(c.Roles); err != nil {
+		return nil, err
 	}
 	return a, nil
 }

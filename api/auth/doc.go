@@ -7,6 +7,9 @@
 // token in the replicated state, from the node's own settings (for names and
 // groups), or from the certificate.
 //
+// Credentials that this node cannot check are not wrong: their error wraps admin.ErrUnverifiable, so that the client tries
+// another node (I34).
+//
 // The leader checks commands that other nodes forward again, with Again, so that
 // a revoked token stops working even if the other node does not know of it yet.
 // The provider's keys are fetched when the first token arrives, so that a node

@@ -50,11 +50,11 @@ func TestAgainDecidesAlike(t *testing.T) {
 func TestLetterCaseOfNames(t *testing.T) {
 	r := newRig(t)
 	for _, name := range []string{"alice", "Alice", "ALICE"} {
-		if roles := r.grouped(name, nil); len(roles) != 1 || roles["*"].String() != "viewer" {
+		if roles := r.roles.Load().ofMember(name, nil); len(roles) != 1 || roles["*"].String() != "viewer" {
 			t.Errorf("%s has %v", name, roles)
 		}
 	}
-	if roles := r.grouped("x", []string{"GIS-Approvers"}); len(roles) != 0 {
+	if roles := r.roles.Load().ofMember("x", []string{"GIS-Approvers"}); len(roles) != 0 {
 		t.Errorf("another group has %v", roles)
 	}
 	if grants, err := ParseGrants("Approver@production"); err != nil || grants["production"].String() != "approver" {

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -25,7 +26,16 @@ var (
 	errUnknownToken  = fmt.Errorf("the token is not known here: it was never made, or %w", admin.ErrRevoked)
 	errExpiredToken  = errors.New("the token has expired")
 	errCertificate   = errors.New("the client's certificate is not accepted")
+
+	errNoCurrentState = unverifiableError("this node cannot check the credentials now, because it cannot read the cluster's current state; use another node")
+	errAdminTokenFile = unverifiableError("this node cannot check the token, because it cannot read its Auth.AdminToken; use another node")
 )
+
+// unverifiableError is an admin.ErrUnverifiable with a text of its own.
+type unverifiableError string
+
+func (e unverifiableError) Error() string { return string(e) }
+func (unverifiableError) Unwrap() error   { return admin.ErrUnverifiable }
 
 // maxBearer is the greatest length of a token, bytes. A JWT with a thousand groups has about fifty thousand.
 const maxBearer = 60 << 10
@@ -97,7 +107,11 @@ func parseBearer(values []string) (string, error) {
 }
 
 func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Identity) error {
-	if a.isAdminToken(token) {
+	isAdmin, unreadable := a.isAdminToken(token)
+	if unreadable != nil {
+		a.log.Write(ctx, slog.LevelError, "", "Auth.AdminToken cannot be read; it is not accepted", "error", unreadable)
+	}
+	if isAdmin {
 		to.Name = AdminTokenIdentity
 		to.Authentication = ByToken
 		to.Roles = Grants{admin.AllEnvironments: admin.Admin}
@@ -113,9 +127,11 @@ func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Ide
 	var err error
 	switch {
 	case isSession(token) && a.config.Sessions != nil:
-		claims, err = a.config.Sessions.Verify(token)
+		claims, err = a.config.Sessions.Verify(ctx, token)
 	case a.config.OIDC != nil && strings.Count(token, ".") == 2:
 		claims, err = a.config.OIDC.Verify(ctx, token)
+	case unreadable != nil:
+		err = errAdminTokenFile
 	default:
 		err = errUnknownToken
 	}
@@ -124,12 +140,13 @@ func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Ide
 	}
 	to.Name = claims.Identity
 	to.Authentication = ByOIDC
-	to.Groups = a.configured(claims.Groups)
-	to.Roles = a.grouped(claims.Identity, claims.Groups)
+	roles := a.roles.Load()
+	to.Groups = roles.knownGroups(claims.Groups)
+	to.Roles = roles.ofMember(claims.Identity, claims.Groups)
 	if len(to.Groups) == 0 {
 		to.UnmatchedGroups = claims.Groups[:min(len(claims.Groups), maxUnmatchedGroups)]
 	}
-	to.RolesIncomplete = claims.GroupsUnavailable && len(a.config.Groups) > 0
+	to.RolesIncomplete = claims.GroupsUnavailable && len(roles.Groups) > 0
 	if to.RolesIncomplete && len(to.Roles) == 0 {
 		return fmt.Errorf("the groups of %s cannot be fetched from the issuer's UserInfo endpoint; %w", claims.Identity, ErrIssuerUnavailable)
 	}
@@ -140,52 +157,47 @@ func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Ide
 	return nil
 }
 
-// configured returns the groups that have a role here. The others, which can be thousands, would go into the log with
-// every command.
-func (a *Authenticator) configured(groups []string) []string {
-	var found []string
-	for _, group := range groups {
-		if _, known := a.config.Groups[group]; known {
-			found = append(found, group)
-		}
-	}
-	return found
-}
-
-func (a *Authenticator) isAdminToken(token string) bool {
+// isAdminToken reports whether a token is Config.AdminToken. The error says why that cannot be read.
+func (a *Authenticator) isAdminToken(token string) (bool, error) {
 	if a.config.AdminToken == nil {
-		return false
+		return false, nil
 	}
 	known, err := a.config.AdminToken()
 	if err != nil {
-		a.config.Logger.Error("Auth.AdminToken cannot be read; it is not accepted", "error", err)
-		return false
+		return false, err
 	}
 	given := sha256.Sum256([]byte(token))
 	want := sha256.Sum256([]byte(known))
-	return known != "" && subtle.ConstantTimeCompare(given[:], want[:]) == 1
+	return known != "" && subtle.ConstantTimeCompare(given[:], want[:]) == 1, nil
 }
 
 // byHash looks a token up in the state of this node, so that a revocation
 // counts as soon as it has arrived. If the token is not there, it may be new,
-// and byHash looks in a current state.
+// and byHash looks in a current state. Only that can show that it is unknown (I34).
 func (a *Authenticator) byHash(ctx context.Context, hash [sha256.Size]byte, to *admin.Identity) error {
 	token := tokenOf(a.config.Tokens.State(), hash)
 	if token == nil && a.config.Current != nil {
-		ctx, cancel := context.WithTimeout(ctx, lookupWait)
-		defer cancel()
-		state, err := a.config.Current(ctx)
-		switch {
-		case err == nil:
-			token = tokenOf(state, hash)
-		case a.config.Joining != nil && a.config.Joining():
-			return admin.ErrUnverifiable
+		state, err := currentState(ctx, a.config.Current)
+		if err != nil {
+			return err
 		}
+		token = tokenOf(state, hash)
 	}
 	if token == nil {
 		return errUnknownToken
 	}
 	return a.bear(token, to)
+}
+
+// currentState waits briefly for a current state. Its error wraps admin.ErrUnverifiable.
+func currentState(ctx context.Context, current func(context.Context) (*fsm.State, error)) (*fsm.State, error) {
+	ctx, cancel := context.WithTimeout(ctx, lookupWait)
+	defer cancel()
+	state, err := current(ctx)
+	if err != nil { // the caller is unknown, and must not learn the cause
+		return nil, errNoCurrentState
+	}
+	return state, nil
 }
 
 // tokenOf returns the token with a hash, nil if there is none.
@@ -208,14 +220,4 @@ func (a *Authenticator) bear(token *fsm.Token, to *admin.Identity) error {
 	to.TokenID = token.ID
 	to.Roles = tokenGrants(token)
 	return nil
-}
-
-// grouped returns the roles of an identity and its groups.
-func (a *Authenticator) grouped(identity string, groups []string) Grants {
-	grants := Grants{}
-	grants.join(a.identities[strings.ToLower(identity)])
-	for _, group := range groups {
-		grants.join(a.config.Groups[group])
-	}
-	return grants
 }

@@ -210,7 +210,7 @@ func TestTokenMadeElsewhereJustNow(t *testing.T) {
 	identify(other, errUnknownToken, 2)
 	identify("no-token-of-a-cluster", errUnknownToken, 2)
 	unreachable = errors.New("no leader")
-	identify(r.token, errUnknownToken, 3)
+	identify(r.token, admin.ErrUnverifiable, 3)
 	behind.Replace(r.node.Store().State())
 	identify(r.token, nil, 3)
 	r.revoke(t)
@@ -326,7 +326,7 @@ func TestFilesWithoutCertificates(t *testing.T) {
 }
 
 func TestLeaderKeepsWhatTheCallerCameWith(t *testing.T) {
-	got, err := (&Authenticator{}).Again(&pb.Caller{Identity: "job", Authentication: ByWorkload, Source: "192.0.2.1:9", TokenId: "t1", Groups: []string{"gis"}})
+	got, err := newRig(t).Again(&pb.Caller{Identity: "job", Authentication: ByWorkload, Source: "192.0.2.1:9", TokenId: "t1", Groups: []string{"gis"}})
 	got.Roles = nil
 	if err != nil || !reflect.DeepEqual(got, admin.Identity{Name: "job", Authentication: ByWorkload, Source: "192.0.2.1:9", TokenID: "t1", Groups: []string{"gis"}}) {
 		t.Errorf("%+v, %v", got, err)

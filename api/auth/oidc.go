@@ -27,8 +27,9 @@ import (
 // ErrJWT is wrapped by errors of Verify. The text says which check failed, and never quotes the token.
 var ErrJWT = errors.New("the OIDC token is not accepted")
 
-// ErrIssuerUnavailable is wrapped beside ErrJWT if the token may be right, but the issuer does not answer.
-var ErrIssuerUnavailable = errors.New("try again later")
+// ErrIssuerUnavailable is wrapped beside ErrJWT if the token may be right, but the issuer does not answer. It wraps
+// admin.ErrUnverifiable, because another node may reach the issuer, or have its keys.
+var ErrIssuerUnavailable error = unverifiableError("try again later")
 
 // OIDCConfig says which OpenID Connect tokens are accepted.
 type OIDCConfig struct {

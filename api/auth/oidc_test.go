@@ -369,8 +369,7 @@ func TestOIDCManyGroups(t *testing.T) {
 	p.publish(key)
 	r := newRig(t)
 	r.config.OIDC = p.verifier(&now, nil)
-	r.config.Groups = map[string]Grants{"last": {"production": admin.Approver}}
-	r.identities = nil
+	r.roles.Store(&Roles{Groups: map[string]Grants{"last": {"production": admin.Approver}}})
 	groups := []any{7, nil}
 	for i := range 1000 {
 		groups = append(groups, fmt.Sprintf("5f3c1f5e-0000-4000-8000-%012d", i))

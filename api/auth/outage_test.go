@@ -82,14 +82,14 @@ func TestASessionThatBeginsDuringAnOutageGetsItsGroupsLater(t *testing.T) {
 	o := newOffice(t, authtest.Products()["Dex"])
 	o.issuer.Withhold(nil, "groups")
 	session := o.signIn(0)
-	if claims := succeed(o.nodes[1].Verify(session))(t); !claims.GroupsUnavailable {
+	if claims := succeed(o.nodes[1].Verify(t.Context(), session))(t); !claims.GroupsUnavailable {
 		t.Errorf("during the outage: %+v", claims)
 	}
 	o.issuer.Withhold(about("1234", authtest.Olga, "gis"), "groups")
 	o.issuer.Alter(func(answer map[string]any) int { delete(answer, "id_token"); return http.StatusOK })
 	o.pass(4 * time.Minute)
 	fresh, _, err := o.nodes[1].Fresh(t.Context(), session)
-	if claims, _ := o.nodes[1].Verify(fresh); err != nil || claims.GroupsUnavailable || len(claims.Groups) != 1 {
+	if claims, _ := o.nodes[1].Verify(t.Context(), fresh); err != nil || claims.GroupsUnavailable || len(claims.Groups) != 1 {
 		t.Errorf("after the outage: %+v, %v", claims, err)
 	}
 }

@@ -34,7 +34,7 @@ func TestWhatRolesRead(t *testing.T) {
 // Only the credentials that the cluster can end depend on a leader.
 func TestReadersOnAnOutdatedNode(t *testing.T) {
 	r := newRig(t)
-	r.config.Groups["others"], _ = ParseGrants("reader@test")
+	r.Groups()["others"], _ = ParseGrants("reader@test")
 	for token, want := range map[string]error{r.token: admin.ErrUnverifiable, sessionPrefix + "x": admin.ErrUnverifiable, r.admin: nil, "a.b.c": nil, "wrong": errUnknownToken} {
 		if identity, err := r.IdentifyReader(t.Context(), token, false); !errors.Is(err, want) || identity.Reads("test", "water") != (want == nil) {
 			t.Errorf("%s: %+v, %v", token, identity, err)

@@ -10,14 +10,17 @@ import (
 // Recognizes reports whether a token is addressed to this cluster, valid or not. Reverse proxies pass on their own
 // passwords and tokens, which are not.
 func (a *Authenticator) Recognizes(token string) bool {
-	if strings.HasPrefix(token, TokenPrefix) || isSession(token) || a.isAdminToken(token) {
+	if strings.HasPrefix(token, TokenPrefix) || isSession(token) {
+		return true
+	}
+	if isAdmin, _ := a.isAdminToken(token); isAdmin { // if the file cannot be read, a proxy's password must not fail every read
 		return true
 	}
 	if strings.Count(token, ".") != 2 {
 		return false
 	}
 	claims := login.UnverifiedClaims(token)
-	if slices.ContainsFunc(a.config.Workloads, func(w Workload) bool { return w.Issuer.isAddressee(claims) }) {
+	if slices.ContainsFunc(a.roles.Load().Workloads, func(w Workload) bool { return w.Issuer.isAddressee(claims) }) {
 		return true
 	}
 	if issuer, ok := a.config.OIDC.(*OIDC); ok {

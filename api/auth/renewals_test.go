@@ -73,7 +73,7 @@ func TestSigningOutOnTheLeader(t *testing.T) {
 	if err := o.nodes[0].End(t.Context(), cookie); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := o.nodes[1].Verify(cookie); !errors.Is(err, auth.ErrSession) {
+	if _, err := o.nodes[1].Verify(t.Context(), cookie); !errors.Is(err, auth.ErrSession) {
 		t.Errorf("it goes on: %v", err)
 	}
 	if err := o.nodes[0].End(t.Context(), cookie); err != nil {

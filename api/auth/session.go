@@ -14,6 +14,9 @@ import (
 // ErrSession is wrapped by errors about sessions that are over: the person has to sign in again.
 var ErrSession = errors.New("the session has expired or was revoked: sign in again")
 
+// errSessionKey means that none of the keys has sealed a session.
+var errSessionKey = fmt.Errorf("%w (its key is not in use any more)", ErrSession)
+
 // sessionPrefix begins every session, so that it is not taken for a token of another kind.
 const sessionPrefix = "honuas_"
 
@@ -91,7 +94,7 @@ func unseal(keys [][]byte, token string) (*session, error) {
 		}
 		return &s, nil
 	}
-	return nil, fmt.Errorf("%w (its key is not in use any more)", ErrSession)
+	return nil, errSessionKey
 }
 
 // sealer returns AES-GCM with a random nonce in front of each text.

@@ -69,7 +69,8 @@ func newOffice(t *testing.T, product authtest.Product) *office {
 		}
 		o.nodes[i] = auth.NewSessions(auth.SessionsConfig{
 			SignIn: verifier.SignIn(authtest.ClientID, func() (string, error) { return authtest.ClientSecret, nil }),
-			Groups: map[string]auth.Grants{"gis": {}}, Now: o.now, Keys: func() [][]byte { return [][]byte{make([]byte, 32)} },
+			Groups: func() map[string]auth.Grants { return map[string]auth.Grants{"gis": {}} },
+			Now:    o.now, Keys: func() [][]byte { return [][]byte{make([]byte, 32)} },
 			Ended: func(id string) bool {
 				o.mu.Lock()
 				defer o.mu.Unlock()
@@ -132,7 +133,7 @@ func TestAWorkingDay(t *testing.T) {
 						fresh[i], _, errs[i] = node.Fresh(t.Context(), cookie)
 						if errs[i] == nil {
 							var claims auth.Claims
-							claims, errs[i] = node.Verify(fresh[i])
+							claims, errs[i] = node.Verify(t.Context(), fresh[i])
 							if errs[i] == nil && (claims.Identity != authtest.Olga || len(claims.Groups) != 1) {
 								errs[i] = errors.New("it is the session of " + claims.Identity)
 							}
@@ -155,7 +156,7 @@ func TestAWorkingDay(t *testing.T) {
 			o.issuer.Block()
 			o.pass(5 * time.Minute)
 			for _, node := range o.nodes {
-				if _, err := node.Verify(cookie); !errors.Is(err, auth.ErrSession) {
+				if _, err := node.Verify(t.Context(), cookie); !errors.Is(err, auth.ErrSession) {
 					t.Errorf("after five minutes: %v", err)
 				}
 			}
@@ -178,7 +179,7 @@ func TestSigningOutEndsTheSession(t *testing.T) {
 	if err := o.nodes[1].End(t.Context(), cookie); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := o.nodes[0].Verify(cookie); !errors.Is(err, auth.ErrSession) {
+	if _, err := o.nodes[0].Verify(t.Context(), cookie); !errors.Is(err, auth.ErrSession) {
 		t.Errorf("a session that was ended: %v", err)
 	}
 	if _, valid := o.issuer.Renewed(); valid != 0 {
@@ -213,7 +214,7 @@ func TestSessionsEnd(t *testing.T) {
 	o := newOffice(t, authtest.Products()["Entra ID"])
 	cookie := o.signIn(0)
 	last := cookie[len(cookie)-2:]
-	if _, err := o.nodes[0].Verify(strings.TrimSuffix(cookie, last) + "AA"); !errors.Is(err, auth.ErrSession) && last != "AA" {
+	if _, err := o.nodes[0].Verify(t.Context(), strings.TrimSuffix(cookie, last)+"AA"); !errors.Is(err, auth.ErrSession) && last != "AA" {
 		t.Errorf("a session that was changed: %v", err)
 	}
 	for range 12 * 15 {
@@ -242,7 +243,7 @@ func TestSignOutLastsAsLongAsTheSession(t *testing.T) {
 		t.Fatal(err)
 	}
 	o.pass(2 * time.Minute)
-	if _, err := o.nodes[1].Verify(renewed); !errors.Is(err, auth.ErrSession) {
+	if _, err := o.nodes[1].Verify(t.Context(), renewed); !errors.Is(err, auth.ErrSession) {
 		t.Errorf("the renewed cookie after the sign-out: got %v, want %v", err, auth.ErrSession)
 	}
 }
@@ -255,11 +256,11 @@ func TestSessionExpiresByExpiryTime(t *testing.T) {
 		Keys: func() [][]byte { return [][]byte{make([]byte, 32)} }, Ended: func(string) bool { return false },
 		Now: func() time.Time { return o.now().AddDate(0, 0, -1) }, ExpiryTime: o.now,
 	})
-	if _, err := slow.Verify(cookie); err != nil {
+	if _, err := slow.Verify(t.Context(), cookie); err != nil {
 		t.Fatal(err)
 	}
 	o.pass(time.Hour)
-	if _, err := slow.Verify(cookie); !errors.Is(err, auth.ErrSession) {
+	if _, err := slow.Verify(t.Context(), cookie); !errors.Is(err, auth.ErrSession) {
 		t.Errorf("an hour without a renewal: %v", err)
 	}
 }

@@ -119,7 +119,7 @@ func TestTokensAreComparedWhole(t *testing.T) {
 func TestNoSecretIsNoAdminToken(t *testing.T) {
 	r := newRig(t)
 	r.admin = ""
-	if r.isAdminToken("") {
+	if matches, _ := r.isAdminToken(""); matches {
 		t.Error("an empty secret makes everybody an admin")
 	}
 }

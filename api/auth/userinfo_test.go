@@ -43,7 +43,7 @@ func TestClaimsFromUserInfo(t *testing.T) {
 		back, _ := url.Parse(o.issuer.SignIn(page))
 		got := "refused"
 		if session, err := o.nodes[0].Begin(t.Context(), callback, back.Query().Get("code"), proof); err == nil {
-			claims, _ := o.nodes[1].Verify(session)
+			claims, _ := o.nodes[1].Verify(t.Context(), session)
 			got = fmt.Sprint(claims.Identity, " ", claims.Groups)
 		}
 		if got != test.want {
@@ -66,7 +66,7 @@ func TestRenewalsAskUserInfo(t *testing.T) {
 		}{{nil, 1, time.Minute}, {about("1234", authtest.Olga), 0, 5 * time.Minute}} {
 			o.issuer.Withhold(step.info, "groups")
 			fresh, lasts, err := o.nodes[1].Fresh(t.Context(), session)
-			claims, _ := o.nodes[1].Verify(fresh)
+			claims, _ := o.nodes[1].Verify(t.Context(), fresh)
 			if err != nil || len(claims.Groups) != step.groups || lasts.Round(time.Second) != step.lasts {
 				t.Fatalf("without %s, UserInfo %v: %v for %s, %v", dropped, step.info, claims, lasts, err)
 			}

@@ -65,14 +65,15 @@ func matchGlob(pattern, text string) bool {
 
 // byWorkload identifies a job. isJob is false for a token that has to be checked as a person's.
 func (a *Authenticator) byWorkload(ctx context.Context, token string, to *admin.Identity) (isJob bool, err error) {
-	if len(a.config.Workloads) == 0 {
+	roles := a.roles.Load()
+	if len(roles.Workloads) == 0 {
 		return false, nil
 	}
 	// They only choose the entries until an entry's issuer has verified the token.
 	claims := login.UnverifiedClaims(token)
 	refusal := fmt.Errorf("%w: it is for another audience (claim aud) than those in Auth.Workloads", ErrJWT)
 	var matched []string
-	for _, w := range a.config.Workloads {
+	for _, w := range roles.Workloads {
 		if w.Issuer.config.Issuer != textClaim(claims["iss"]) {
 			continue
 		}
@@ -101,17 +102,6 @@ func (a *Authenticator) byWorkload(ctx context.Context, token string, to *admin.
 	to.Name = workloadPrefix + slices.Min(matched)
 	to.Authentication = ByWorkload
 	to.Groups = matched
-	to.Roles = a.workloadRoles(matched)
+	to.Roles = roles.ofWorkloads(matched)
 	return true, nil
-}
-
-// workloadRoles returns the roles of entries. Those of identities and groups never count for a job.
-func (a *Authenticator) workloadRoles(names []string) Grants {
-	grants := Grants{}
-	for _, w := range a.config.Workloads {
-		if slices.Contains(names, w.Name) {
-			grants.join(w.Roles)
-		}
-	}
-	return grants
 }

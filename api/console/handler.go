@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/internal/network/origin"
+	"github.com/honua-io/honua-gitops/internal/platform/quota"
 )
 
 // Handler answers everything under /ui/.
@@ -22,6 +23,8 @@ type Handler struct {
 	comparing chan struct{} // see compare
 	scanning  chan struct{} // admits one scan of a layer's values at a time
 	statuses  statusCache
+	// callerLog has the messages that a caller can cause at will.
+	callerLog *quota.Log
 }
 
 // New returns a handler, or an error that wraps errConfig. Mount it at /ui/.
@@ -31,7 +34,7 @@ func New(config Config) (*Handler, error) {
 	}
 	h := &Handler{
 		config: config, policy: contentPolicy(cmp.Or(config.BaseMap.URL, config.StreetsURL)), hosts: map[string]bool{},
-		comparing: make(chan struct{}, 1), scanning: make(chan struct{}, 1),
+		comparing: make(chan struct{}, 1), scanning: make(chan struct{}, 1), callerLog: quota.NewLog(config.Logger),
 	}
 	for _, name := range config.Hosts {
 		h.hosts[strings.ToLower(name)] = true

@@ -94,6 +94,19 @@ func TestWhyATokenSignsNobodyIn(t *testing.T) {
 	}
 }
 
+// I34.
+func TestTokenThatCannotBeCheckedIsNotCalledWrong(t *testing.T) {
+	s := newSite(t)
+	s.handler.config.Identify = func(context.Context, admin.Caller) (admin.Identity, error) {
+		return admin.Identity{}, admin.ErrUnverifiable
+	}
+	w := httptest.NewRecorder()
+	s.handler.signIn(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(`{"token": "new"}`)))
+	if w.Code != http.StatusServiceUnavailable {
+		t.Errorf("%d %s", w.Code, w.Body)
+	}
+}
+
 func TestCookiesAndCallbackOfASecureRequest(t *testing.T) {
 	h := newSite(t).handler
 	for name, change := range map[string]func(*http.Request){
