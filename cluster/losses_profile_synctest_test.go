@@ -97,9 +97,12 @@ func scenarios() []fault[machineFault] {
 	}
 }
 
-// revertedMajority is a scenario for the runs that deploy.
-func revertedMajority() fault[machineFault] {
-	return fault[machineFault]{"reverted majority", 8, (*lossRun).revertMajority}
+// deployingScenarios are those for the runs that deploy.
+func deployingScenarios() []fault[machineFault] {
+	return []fault[machineFault]{
+		{"reverted majority", 8, (*lossRun).revertMajority},
+		{"abandoned recovery", 4, (*lossRun).abandonRecovery},
+	}
 }
 
 // deployingRuns says that one of so many runs deploys. The control loops would slow down the others.
@@ -147,7 +150,7 @@ func newProfile(runSeed uint64) profile {
 	}
 	p.deploys = runSeed%deployingRuns == 1
 	if p.deploys {
-		p.scenarios = append(p.scenarios, revertedMajority())
+		p.scenarios = append(p.scenarios, deployingScenarios()...)
 	}
 	if p.files {
 		p.nodeFaults = append(p.nodeFaults, fileFaults()...)

@@ -38,7 +38,7 @@ func (r *lossRun) startReconciler(n *Node) (*reconciler, error) {
 	loop.Node, err = nodeloop.Open(ctx, nodeloop.Config{
 		NodeID: n.NodeID(), Incarnation: n.Incarnation(), LostIncarnation: n.LostIncarnation(), Ephemeral: n.cfg.Ephemeral,
 		DataDirectory: directory, StateDirectory: filepath.Join(directory, "state"), ApprovalDirectory: filepath.Join(directory, "approvals"),
-		Files: loop.files, Store: n.Store(), Registry: catalog, Cluster: reconcilerPeers{r, n}, CaughtUp: n.caughtUp.Load, Timeline: n.Recovery,
+		Files: loop.files, Store: n.Store(), Registry: catalog, Cluster: reconcilerPeers{r, n}, CaughtUp: n.caughtUp.Load,
 		Settings: func() (string, []byte) { return "digest", nil }, Now: time.Now, Logger: n.cfg.Logger,
 	})
 	if err != nil {

@@ -69,10 +69,15 @@ func (r *lossRun) loseMajority(leader *machine) {
 	r.adopt(chosen)
 	r.writesGoOn("after a recovery")
 	for _, m := range survivors {
-		if m != chosen {
+		switch {
+		case m == chosen:
+			continue
+		case m.cfg.Ephemeral: // it may have decisions that the recovery gave up, and is replaced
+			m.wipe()
+		default:
 			r.expectExit(m, "I3: a node from before a recovery gives way", errRecoveredWithout)
-			r.begin(m)
 		}
+		r.begin(m)
 	}
 	if !chosen.cfg.Voter {
 		r.await(time.Minute, "I14: the voters are promoted again", func() bool { return len(chosen.node.group.Voters()) >= len(r.voting()) })
@@ -270,8 +275,58 @@ func (r *lossRun) splitBrain(forced *machine) {
 	if r.failed() {
 		return
 	}
-	r.await(time.Minute, "the smaller side of a split brain refuses changes", func() bool { return errors.Is(forced.node.checkAvailable(), errYielded) })
-	r.powerOff(forced)
-	r.must(forced.onFiles(func() error { return second(Rejoin(forced.cfg.DataDirectory, forced.cfg.Logger)) }))
-	r.begin(forced)
+	r.discardSmallerSide(forced)
+}
+
+// discardSmallerSide waits until a recovered node has met the others, and rejoins it. The recovery has committed all of its
+// log, so it may have served an activation that the others lack.
+func (r *lossRun) discardSmallerSide(m *machine) {
+	r.await(time.Minute, "the smaller side of a split brain refuses changes", func() bool { return errors.Is(m.node.checkAvailable(), errYielded) })
+	r.powerOff(m)
+	if r.failed() {
+		return
+	}
+	r.must(m.onFiles(func() error { return second(Rejoin(m.cfg.DataDirectory, m.cfg.Logger)) }))
+	if !r.deploys || m.servedActivation().index == 0 || m.servedActivation().isIn(r.someLeader().node.Store().State()) {
+		r.begin(m)
+		return
+	}
+	served := m.servedActivation()
+	r.lossReports.expect(true)
+	r.begin(m)
+	r.ready()
+	r.judgeLostDecisions([]activation{served}, nil)
+	r.resumeEnvironment()
+}
+
+// abandonRecovery recovers a node, which stays off because the others return. They activate versions. After a power cut the
+// recovered node starts first, and the others must not give way to it.
+func (r *lossRun) abandonRecovery(*machine) {
+	r.await(retryTimeout, "I14: the writes end", r.drain)
+	r.ready()
+	abandoned := seed.Pick(r.random, r.voting()...)
+	others := r.apart(abandoned)
+	r.powerOff(r.machines...)
+	r.sleep(time.Second)
+	r.note("%s is recovered, and stays off", abandoned)
+	r.must(abandoned.onFiles(abandoned.recoverAlone))
+	for _, m := range others {
+		r.begin(m)
+	}
+	r.activate(1 + r.random.IntN(3))
+	if r.failed() {
+		return
+	}
+	decided := r.someLeader().node.Store().State().Index()
+	r.await(time.Minute, "I14: the others follow their leader", func() bool {
+		return !slices.ContainsFunc(others, func(m *machine) bool { return m.node.Store().State().Index() < decided })
+	})
+
+	r.powerOff(others...)
+	r.must(r.launch(abandoned))
+	r.await(time.Minute, "I14: the recovered node leads", func() bool { return abandoned.node.caughtUp.Load() })
+	for _, m := range others {
+		r.begin(m)
+	}
+	r.discardSmallerSide(abandoned)
 }

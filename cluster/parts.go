@@ -21,6 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/health/peerreport"
+	"github.com/honua-io/honua-gitops/internal/platform/quota"
 )
 
 // openParts returns a node with all its parts. It only reads the data directory.
@@ -48,6 +49,7 @@ func openParts(cfg Config, stored *identity.Identity, disk *storage.Disk, state 
 // assemble creates the parts of a node, and gives each what it needs. Nothing runs yet.
 func (n *Node) assemble() {
 	n.waitReason.log = n.log
+	n.callerLog = quota.NewLog(n.log)
 	n.fence = openFence(n.cfg.DataDirectory, n.log)
 	n.proposals = newProposals()
 	n.peers = newPeers(&n.cfg, peerPolicy{n})

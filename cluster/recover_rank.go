@@ -12,7 +12,7 @@ import (
 // logEnd says how far the Raft log of a node has come.
 type logEnd struct {
 	node string
-	// timeline is the number of recoveries behind the log. term and index are those of its last entry.
+	// timeline is the number of recoveries before the log's last entry, and term and index are those of that entry.
 	timeline, term, index uint64
 	// ephemeral means that no cluster can be recovered on the node.
 	ephemeral bool
@@ -20,7 +20,7 @@ type logEnd struct {
 
 func logEndOf(state *pb.GetPeerStateResponse) logEnd {
 	return logEnd{
-		node: state.GetNodeId(), timeline: state.GetIdentity().GetRecovery(),
+		node: state.GetNodeId(), timeline: timelineOf(state).OfEntry(state.GetLastLogTerm()),
 		term: state.GetLastLogTerm(), index: state.GetLastLogIndex(), ephemeral: state.GetEphemeral(),
 	}
 }

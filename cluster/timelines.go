@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -69,8 +70,8 @@ func (n *Node) splitByTimeline(replies peerStates) (in, others peerStates, err e
 }
 
 // rejoinIfSuperseded makes a starting node archive its log and rejoin, if the cluster was recovered without it. The node
-// stays on its own timeline if a peer still runs on that. wait means that the recovered cluster has no leader now, so the
-// node can neither join it nor continue the old timeline.
+// stays on its own timeline if a peer still runs on that, or if it has later decisions. wait means that the node can neither
+// join the recovered cluster now, nor continue the old timeline.
 func (n *Node) rejoinIfSuperseded(own, others peerStates) (wait bool, err error) {
 	for _, reply := range own {
 		if reply.GetLeaderId() != "" || reply.GetTakesPart() {
@@ -81,6 +82,16 @@ func (n *Node) rejoinIfSuperseded(own, others peerStates) (wait bool, err error)
 		if reply.GetIdentity().GetRecovery() <= n.self().Recovery {
 			n.waitReason.set("%s is on another timeline of this cluster: on the side that you discard, stop each node and run: %s", id, rejoinCommand)
 			continue
+		}
+		here, onPeer := n.laterDecisions(timelineOf(reply), own)
+		if here {
+			n.waitReason.set("%s, so it does not follow %s. To keep them, start the other voters of this timeline. "+
+				"To give them up, stop this node and run there: %s", laterDecisionsNotice, id, rejoinCommand)
+			return false, nil
+		}
+		if onPeer {
+			n.waitReason.set("the cluster was recovered without this node, as %s says, but another node has a later log: see its status", id)
+			return true, nil
 		}
 		if reply.GetLeaderId() == "" {
 			n.waitReason.set("the cluster was recovered without this node, as %s says, and has no leader now", id)
@@ -122,6 +133,9 @@ func (n *Node) watchSplitBrain(ctx context.Context) error {
 		}
 		otherSide := ""
 		for id, reply := range others {
+			if otherSide == "" && strings.HasPrefix(reply.GetWaitsFor(), laterDecisionsNotice) {
+				otherSide = fmt.Sprintf("%s is on another timeline of this cluster: %s", id, reply.GetWaitsFor())
+			}
 			if reply.GetLeaderId() != id {
 				continue
 			}

@@ -15,9 +15,8 @@ import (
 // checkpoint records the cluster to which the journal's activations belong, and the node's rank for readiness. It is
 // stored in standing.json, because 0.12 refuses new fields in the journal.
 type checkpoint struct {
-	// ClusterID and Timeline are those in which the node last caught up, with this Incarnation.
+	// ClusterID is that in which the node last caught up, with this Incarnation.
 	ClusterID   string `json:"clusterId"`
-	Timeline    string `json:"timeline,omitempty"`
 	Incarnation string `json:"incarnation"`
 	// Rank is as durable as what the node serves, so that a restart sends no readers to withdrawn data (I23).
 	Rank withdrawal.Rank `json:"rank"`
@@ -40,20 +39,13 @@ func (n *Node) loadCheckpoint() {
 	}
 }
 
-func (n *Node) timeline() string {
-	if n.config.Timeline == nil {
-		return ""
-	}
-	return n.config.Timeline()
-}
-
 // saveCheckpoint syncs the checkpoint to its file if it has changed. The node must have caught up. The error wraps
 // errDisk.
 func (n *Node) saveCheckpoint() error {
 	n.savingCheckpoint.Lock()
 	defer n.savingCheckpoint.Unlock()
 	now := checkpoint{
-		ClusterID: n.config.Store.State().Meta().ClusterID, Timeline: n.timeline(), Incarnation: n.config.Incarnation,
+		ClusterID: n.config.Store.State().Meta().ClusterID, Incarnation: n.config.Incarnation,
 		Rank: n.Rank(), Unreported: n.unreportedActivations(),
 	}
 	if reflect.DeepEqual(now, n.checkpoint) {

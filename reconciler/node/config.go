@@ -86,8 +86,6 @@ type Config struct {
 	// this process started. Until then the node does not act on the entries
 	// that raft replays.
 	CaughtUp func() bool
-	// Timeline returns the id of the cluster's last recovery, or ""; optional.
-	Timeline func() string
 	// Settings returns the digest and the encoded value of the settings in this
 	// node's own file.
 	Settings func() (digest string, value []byte)

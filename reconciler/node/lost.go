@@ -19,11 +19,11 @@ func (n *Node) findLostActivations(ctx context.Context) error {
 	state := n.config.Store.State()
 	before := n.checkpoint
 	if before.Incarnation == "" { // 0.12 wrote no checkpoint
-		before = checkpoint{ClusterID: state.Meta().ClusterID, Timeline: n.timeline(), Incarnation: n.config.Incarnation}
+		before = checkpoint{ClusterID: state.Meta().ClusterID, Incarnation: n.config.Incarnation}
 	}
-	// A recovery and a new cluster give up decisions on purpose.
-	sameHistory := before.ClusterID == state.Meta().ClusterID && before.Timeline == n.timeline()
-	if sameHistory {
+	// A new cluster gives up all decisions on purpose. After a recovery, nobody knows which ones are missing.
+	sameCluster := before.ClusterID == state.Meta().ClusterID
+	if sameCluster {
 		n.updateUnreported(func([]Entry) []Entry { return before.Unreported })
 	}
 	var lost []Entry
@@ -33,7 +33,7 @@ func (n *Node) findLostActivations(ctx context.Context) error {
 			continue
 		}
 		lost = append(lost, entry)
-		if sameHistory && entry.Incarnation == before.Incarnation {
+		if sameCluster && entry.Incarnation == before.Incarnation {
 			n.addUnreported(ctx, entry)
 		}
 	}

@@ -89,7 +89,8 @@ func TestUnreportedActivationsSurviveARestartOnce(t *testing.T) {
 		"still in the journal":     {false, func(*Config) {}, 2},
 		"no longer in the journal": {true, func(*Config) {}, 2},
 		"after a rejoin":           {true, func(c *Config) { c.Incarnation = "i2" }, 2},
-		"after a recovery":         {true, func(c *Config) { c.Timeline = func() string { return "recovered" } }, 0},
+		"after a recovery":         {true, rewriteCheckpoint(t, "timeline", "before"), 2},
+		"in a new cluster":         {true, rewriteCheckpoint(t, "clusterId", "lost"), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := lostInTwoEnvironments(t)

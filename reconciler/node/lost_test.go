@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health/withdrawal"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/replicator"
 )
@@ -40,6 +41,23 @@ func (c labCluster) Propose(_ context.Context, payload *pb.Payload) error {
 	return c.l.lead(payload).Err()
 }
 
+// rewriteCheckpoint sets a member of standing.json. 0.13 recorded the timeline there.
+func rewriteCheckpoint(t *testing.T, member, value string) func(*Config) {
+	t.Helper()
+	return func(c *Config) {
+		files := durable.Files{FS: durable.Disk{}}
+		path := c.DataDirectory + "/standing.json"
+		var record map[string]any
+		if err := files.ReadRecord(path, &record); err != nil {
+			t.Fatal(err)
+		}
+		record[member] = value
+		if err := files.WriteRecord(path, record); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // I3. The cluster has lost a rollback that this node has served.
 func TestLostActivationIsReportedUnlessItWasGivenUp(t *testing.T) {
 	for name, test := range map[string]struct {
@@ -49,7 +67,8 @@ func TestLostActivationIsReportedUnlessItWasGivenUp(t *testing.T) {
 		"the same node":    {func(*Config) {}, true},
 		"after an upgrade": {func(c *Config) { _ = os.Remove(c.DataDirectory + "/standing.json") }, true},
 		"after a rejoin":   {func(c *Config) { c.Incarnation = "i2" }, true},
-		"after a recovery": {func(c *Config) { c.Timeline = func() string { return "recovered" } }, false},
+		"after a recovery": {rewriteCheckpoint(t, "timeline", "before"), true},
+		"in a new cluster": {rewriteCheckpoint(t, "clusterId", "lost"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, before := rolledBack(t)

@@ -71,11 +71,12 @@ func (i *Identity) UpdateLineage(change func(*Lineage)) error {
 	})
 }
 
-// BeginTimeline records a recovery. From then on, the nodes of the earlier timeline are rejected.
-func (i *Identity) BeginTimeline() error {
+// BeginTimeline records a recovery. From then on, the nodes of the earlier timeline are rejected. lastTerm is the term
+// of the last entry that the new timeline has of the earlier one.
+func (i *Identity) BeginTimeline(lastTerm uint64) error {
 	return i.UpdateLineage(func(l *Lineage) {
 		l.Recovery++
-		l.RecoveryID = uuid.New().String()
+		l.RecoveryID = nextRecoveryID(l.RecoveryID, lastTerm)
 	})
 }
 

@@ -33,9 +33,13 @@ func ofReplication() []Defect {
 			},
 		},
 		{
+			Name: "yield to an abandoned recovery", Breaks: []string{"I3"}, Losses: true,
+			Edits: []Edit{{"cluster/timelines_fork.go", "if !known {\n\t\treturn false, false", "if !known || fork > 0 {\n\t\treturn false, false"}},
+		},
+		{
 			// Nodes of the timeline before a recovery are treated as nodes of the recovered cluster.
 			Name: "forget a recovery", Breaks: []string{"I3"}, Losses: true,
-			Edits: []Edit{{"cluster/internal/identity/lineage.go", "l.Recovery++\n\t\tl.RecoveryID = uuid.New().String()", "l.Start++"}},
+			Edits: []Edit{{"cluster/internal/identity/lineage.go", "l.Recovery++\n\t\tl.RecoveryID = nextRecoveryID(l.RecoveryID, lastTerm)", "l.Start++"}},
 		},
 		{
 			// A slow disk then also installs one snapshot again and again.
@@ -68,7 +72,7 @@ func ofReplication() []Defect {
 		{
 			// A failed recovery then makes an outdated log the newest.
 			Name: "begin the timeline first", Breaks: []string{"I3", "I14"}, Losses: true,
-			Edits: []Edit{before("cluster/recover.go", "before, err := newestSnapshot(disk)", "if err := stored.BeginTimeline(); err != nil { return err }")},
+			Edits: []Edit{before("cluster/recover.go", "before, err := newestSnapshot(disk)", "if err := stored.BeginTimeline(0); err != nil { return err }")},
 		},
 		{
 			Name: "go by the own list of voters", Breaks: []string{"I14"}, Losses: true,
