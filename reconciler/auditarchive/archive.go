@@ -4,6 +4,8 @@
 // The archive is a directory of segments. A segment is an immutable file with consecutive records, named after the
 // first and the last of them. It is a gzipped ListArchivedAuditRecordsResponse, so gzip's checksum detects damage.
 // A node that skips records, because it joins late or installs a snapshot, has a gap between two segments.
+//
+// Segments of another history, such as that of a lost cluster, are never served; see history.go.
 package auditarchive
 
 import (
@@ -11,6 +13,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -50,6 +53,8 @@ type Config struct {
 	// MaxBytes limits the size of all segments. The oldest are deleted to stay within it.
 	MaxBytes int64
 	Store    Store
+	// CaughtUp reports whether the state has been current at some time since the start.
+	CaughtUp func() bool
 	// Page returns the next retained records after a sequence number, as many as fit in one response.
 	Page   func(state *fsm.State, after uint64) *pb.ListArchivedAuditRecordsResponse
 	Logger *slog.Logger
@@ -57,7 +62,7 @@ type Config struct {
 
 // Validate returns an error if a field is missing.
 func (c Config) Validate() error {
-	if c.Directory == "" || c.MaxBytes <= 0 || c.Store == nil || c.Page == nil || c.Logger == nil {
+	if c.Directory == "" || c.MaxBytes <= 0 || c.Store == nil || c.CaughtUp == nil || c.Page == nil || c.Logger == nil {
 		return errors.New("auditarchive: incomplete configuration")
 	}
 	return nil
@@ -67,6 +72,7 @@ func (c Config) Validate() error {
 type Archive struct {
 	config   Config
 	warnings atomic.Pointer[[]string]
+	scrubber scrubber
 }
 
 // New returns the archive in a directory. Run fills it.
@@ -79,8 +85,10 @@ func New(config Config) (*Archive, error) {
 	return a, nil
 }
 
-// Warnings says if records cannot be saved, or if the size limit is near.
-func (a *Archive) Warnings() []string { return *a.warnings.Load() }
+// Warnings says if records cannot be saved or read, or if the size limit is near.
+func (a *Archive) Warnings() []string {
+	return slices.Concat(*a.warnings.Load(), a.scrubber.warnings())
+}
 
 // Run archives records until the context ends.
 func (a *Archive) Run(ctx context.Context) error {
@@ -92,6 +100,7 @@ func (a *Archive) Run(ctx context.Context) error {
 			clock.Sleep(ctx, rescanInterval)
 			continue
 		}
+		a.scrubber.step(a.config.Directory)
 		a.awaitBacklog(ctx, archived)
 	}
 	return nil
@@ -125,10 +134,18 @@ func (a *Archive) reconcile(ctx context.Context) (archived uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if len(all) > 0 {
-		archived = all[len(all)-1].last
-	}
 	state := a.config.Store.State()
+	own, foreign := a.splitByHistory(state, all)
+	archived = lastOf(own)
+	if len(foreign) > 0 && !a.config.CaughtUp() { // the state may yet reach them
+		return max(lastOf(all), state.Meta().AuditSequence), a.limitSize(ctx, all)
+	}
+	if isDue(state, archived) { // no earlier: a restore may still bring back the history of these segments
+		if err := a.beginHistory(ctx, state, foreign); err != nil {
+			return 0, err
+		}
+		all = own
+	}
 	for isDue(state, archived) && ctx.Err() == nil {
 		written, err := writeSegment(a.config.Directory, a.config.Page(state, archived))
 		if err != nil {
@@ -169,7 +186,8 @@ func (a *Archive) limitSize(ctx context.Context, all []segment) error {
 // skips damaged segments, which another node may have.
 func (a *Archive) Segment(after uint64) (*pb.ListArchivedAuditRecordsResponse, error) {
 	all, err := listSegments(a.config.Directory)
-	for _, s := range all {
+	own, _ := a.splitByHistory(a.config.Store.State(), all)
+	for _, s := range own {
 		if s.last <= after {
 			continue
 		}

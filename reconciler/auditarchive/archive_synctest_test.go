@@ -10,8 +10,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
@@ -27,6 +30,7 @@ func start(t *testing.T, node *admintest.Node, directory string, maxBytes int64)
 	t.Helper()
 	archive, err := New(Config{
 		Directory: directory, MaxBytes: maxBytes, Store: node.Store(), Page: admin.AuditSegment, Logger: slog.New(slog.DiscardHandler),
+		CaughtUp: func() bool { return true },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -97,6 +101,59 @@ func TestI16EveryDroppedRecordIsArchivedAcrossARestart(t *testing.T) {
 			t.Error(warnings)
 		}
 	})
+}
+
+// I16. Another audit log begins in the data directory, and shares only the first records with the archived one.
+func TestSegmentsOfAnotherHistoryAreNeverServed(t *testing.T) {
+	for name, shared := range map[string]uint64{"a new cluster": 0, "a restored backup": 1500} {
+		synctest.Test(t, func(t *testing.T) {
+			directory := filepath.Join(t.TempDir(), "audit")
+			lost := start(t, admintest.New(t), directory, MaxBytes)
+			lost.grow(13_000)
+			lost.stop()
+
+			node := admintest.New(t)
+			node.FillAudit(shared)
+			node.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "another history"}}})
+			node.FillAudit(5000)
+			archive := start(t, node, directory, MaxBytes)
+			expectOwnRecords := func(least uint64) {
+				t.Helper()
+				var after uint64
+				for segment, _ := archive.Segment(0); segment != nil; segment, _ = archive.Segment(after) {
+					if want := admin.AuditSegment(node.Store().State(), after); !proto.Equal(segment, want) {
+						t.Fatalf("%s: the records after %d are not the cluster's", name, after)
+					}
+					after = segment.GetLastSequence()
+				}
+				if after < least {
+					t.Errorf("%s: the archive ends at %d", name, after)
+				}
+			}
+			expectOwnRecords(shared / 1000 * 1000)
+			archive.grow(15_000)
+			expectOwnRecords(5000)
+			if kept, _ := filepath.Glob(filepath.Join(directory, "set-aside-*", "*2001-*3000.pb.gz")); len(kept) != 1 {
+				t.Errorf("%s: the other history's records were deleted", name)
+			}
+		})
+	}
+}
+
+// I16. The state has dropped all records that the archive could be compared with.
+func TestOldSegmentsCountOnlyInTheClusterThatWroteThem(t *testing.T) {
+	node := admintest.New(t)
+	node.FillAudit(21_000)
+	for cluster, served := range map[string]bool{"c1": true, "": true, "lost": false} {
+		a := archiveOf(t, span{1, 10})
+		a.config.Store = node.Store()
+		if err := os.WriteFile(filepath.Join(a.config.Directory, "cluster-id"), []byte(cluster), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if segment, err := a.Segment(0); (segment != nil) != served || err != nil {
+			t.Errorf("an archive of %q has %v, %v", cluster, segment, err)
+		}
+	}
 }
 
 func TestArchiveWarnsBeforeItDropsRecords(t *testing.T) {
@@ -176,6 +233,12 @@ func TestDamagedSegmentIsAGap(t *testing.T) {
 		if runs := archive.runs(); len(runs) != 2 || runs[0] != [2]uint64{1, 1000} || runs[1][0] != 2001 {
 			t.Errorf("the archive has %v", runs)
 		}
+		archive.stop()
+		archive = start(t, archive.node, directory, MaxBytes)
+		synctest.Wait()
+		if warnings := archive.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], filepath.Base(path)) {
+			t.Errorf("after a restart, the warnings are %q", warnings)
+		}
 	})
 }
 
@@ -184,10 +247,12 @@ func TestNewRefusesAnIncompleteConfiguration(t *testing.T) {
 		"Directory": func(c *Config) { c.Directory = "" },
 		"MaxBytes":  func(c *Config) { c.MaxBytes = 0 },
 		"Store":     func(c *Config) { c.Store = nil },
+		"CaughtUp":  func(c *Config) { c.CaughtUp = nil },
 		"Page":      func(c *Config) { c.Page = nil },
 		"Logger":    func(c *Config) { c.Logger = nil },
 	} {
 		config := Config{Directory: "audit", MaxBytes: MaxBytes, Store: admintest.New(t).Store(), Page: admin.AuditSegment, Logger: slog.Default()}
+		config.CaughtUp = func() bool { return true }
 		remove(&config)
 		if _, err := New(config); err == nil {
 			t.Errorf("a configuration without %s is accepted", field)

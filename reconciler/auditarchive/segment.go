@@ -48,6 +48,14 @@ func listSegments(directory string) (all []segment, err error) {
 	return all, err
 }
 
+// lastOf returns the sequence number of the newest record, or 0.
+func lastOf(segments []segment) uint64 {
+	if len(segments) == 0 {
+		return 0
+	}
+	return segments[len(segments)-1].last
+}
+
 func writeSegment(directory string, page *pb.ListArchivedAuditRecordsResponse) (segment, error) {
 	s := segment{first: page.GetFirstSequence(), last: page.GetLastSequence()}
 	s.path = filepath.Join(directory, fmt.Sprintf(segmentName, s.first, s.last))

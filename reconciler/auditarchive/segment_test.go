@@ -22,7 +22,11 @@ func pageOf(first, last uint64) *pb.ListArchivedAuditRecordsResponse {
 // archiveOf returns an archive that does not run, with a segment for each span.
 func archiveOf(t *testing.T, spans ...span) *Archive {
 	t.Helper()
-	a := &Archive{config: Config{Directory: t.TempDir(), MaxBytes: MaxBytes, Logger: slog.New(slog.DiscardHandler)}}
+	node := admintest.New(t)
+	node.FillAudit(200)
+	a := &Archive{config: Config{
+		Directory: t.TempDir(), MaxBytes: MaxBytes, Store: node.Store(), CaughtUp: func() bool { return false }, Logger: slog.New(slog.DiscardHandler),
+	}}
 	for _, s := range spans {
 		if _, err := writeSegment(a.config.Directory, pageOf(s[0], s[1])); err != nil {
 			t.Fatal(err)
