@@ -64,6 +64,10 @@ var classes = map[string]Class{
 	"Registry": ClassRestart,
 	"Logging":  ClassRestart,
 	"Serilog":  ClassReload,
+
+	"Auth.Identities":  ClassReload,
+	"Auth.Oidc.Groups": ClassReload,
+	"Auth.Workloads":   ClassReload,
 }
 
 // ClassOf returns the class of a key of the Reference.

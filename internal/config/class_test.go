@@ -39,7 +39,7 @@ func TestKeysAreClassifiedHoweverTheyAreSpelled(t *testing.T) {
 	}`) {
 		got = append(got, fmt.Sprint(key.Name, " ", key.Class))
 	}
-	const want = "Auth.Identities.a.b@example.org.Roles restart, Cluster.Join node, gitops.Environments.staging shared, " +
+	const want = "Auth.Identities.a.b@example.org.Roles reload, Cluster.Join node, gitops.Environments.staging shared, " +
 		"gitops.watcher.branch shared, Kestrel unknown, Serilog.MinimumLevel.Default reload, Serilog.WriteTo unknown"
 	if strings.Join(got, ", ") != want {
 		t.Errorf("got  %s\nwant %s", strings.Join(got, ", "), want)

@@ -13,7 +13,7 @@ func DescribeLink(step, detail string) (cause, remedy string) {
 		remedy = "check the firewalls and the route between the nodes"
 	case peerreport.StepTLS:
 		cause = "the TLS handshake fails"
-		remedy = "check the certificates; after a timeout, check the path's MTU, and the node's load and open files"
+		remedy = "check the certificates; after a timeout, check the path's MTU, and the node's load, open files and disk"
 	default:
 		cause = "it accepts connections, but requests fail"
 		remedy = "check the node's log and load, and the path for packet loss or a wrong MTU"

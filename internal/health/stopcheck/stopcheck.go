@@ -1,7 +1,8 @@
 // Package stopcheck decides whether a node may be stopped without costing the cluster its quorum, or its rollbacks. `honua
 // cluster ok-to-stop`, rolling restarts and the failure tolerance all use this rule.
 //
-// Only votes, the Raft log and the part in rollbacks count. Broken layers or differing settings do not, because a restart is often their repair.
+// Only votes, the Raft log, room on the disk and the part in rollbacks count.
+// Broken layers or differing settings do not, because a restart is often their repair.
 package stopcheck
 
 import (
@@ -17,6 +18,8 @@ const (
 	Current Replication = "current"
 	// Behind means that the member may be running, but has not shown that it is current.
 	Behind Replication = "behind"
+	// DiskFull means that the member is current, and would leave the cluster at its next larger write; see WithRoom.
+	DiskFull Replication = "disk_full"
 	// Silent means that the member does not respond.
 	Silent Replication = "silent"
 )

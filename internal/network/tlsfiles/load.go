@@ -27,6 +27,8 @@ type material struct {
 	pool *x509.CertPool   // nil without CAFile
 	// authorities is the same for two pools with the same certificates.
 	authorities string
+	// moving is the name of an authority that the file has together with its successor, or "".
+	moving string
 	// outdated is an errExpired if the certificate is not valid at the time at which it was loaded, or nil.
 	outdated error
 	// serverOnly says why peers would refuse the calls of a node with this certificate, or is nil.
@@ -47,6 +49,7 @@ func (f Files) load(now time.Time) (*material, error) {
 			return nil, fmt.Errorf("%w: %s holds no PEM certificate", errFile, f.CAFile)
 		}
 		m.authorities = identify(data)
+		m.moving = movingAuthority(data)
 	}
 	if f.CertFile == "" && f.KeyFile == "" {
 		return m, nil

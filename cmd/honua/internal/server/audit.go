@@ -12,6 +12,7 @@ func (srv *Server) openAuditArchive(context.Context) (err error) {
 	srv.auditArchive, err = auditarchive.New(auditarchive.Config{
 		Directory: filepath.Join(srv.config.Cluster.DataDirectory, "audit"), MaxBytes: auditarchive.MaxBytes,
 		Store: srv.cluster.Store(), Page: admin.AuditSegment, Logger: srv.component("audit"),
+		CaughtUp: func() bool { return srv.cluster.Status().CaughtUp },
 	})
 	return err
 }

@@ -1,13 +1,10 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"time"
 
 	"google.golang.org/grpc/credentials"
@@ -29,32 +26,24 @@ func (srv *Server) authenticator() (admin.Authenticator, error) {
 	}
 	c := auth.Config{
 		Tokens: srv.credentials, Cluster: srv.config.Cluster.Name, Node: srv.isNode, Trusted: srv.trusted,
-		Current: srv.cluster.Linearize, Joining: srv.credentials.joining, Now: srv.clock.Latest, Logger: srv.component("admin"),
+		Current: srv.cluster.Linearize, Now: srv.clock.Latest, Logger: srv.component("admin"),
 	}
 	if srv.config.Auth.AdminToken != "" {
 		c.AdminToken = srv.config.Auth.AdminToken.Expand
 	}
 	var err error
-	c.Identities, err = grants(srv.config.Auth.Identities)
-	if err != nil {
-		return nil, fmt.Errorf("Auth.Identities: %w", err)
+	c.Roles, err = srv.readRoles()
+	if err != nil && srv.before == nil { // a later server goes on without the entry, as after a reload
+		return nil, err
 	}
 	if srv.config.Auth.OIDC.Issuer != "" {
-		c.Groups, err = grants(srv.config.Auth.OIDC.Groups)
-		if err != nil {
-			return nil, fmt.Errorf("Auth.Oidc.Groups: %w", err)
-		}
 		srv.issuer, err = issuer(srv.config.Auth.OIDC, srv.clock.Latest, srv.component("admin"))
 		if err != nil {
 			return nil, err
 		}
 		c.OIDC = srv.issuer
-		c.Sessions = srv.openSessions(c.Groups)
+		c.Sessions = srv.openSessions()
 		srv.sessions = c.Sessions
-	}
-	c.Workloads, err = workloads(srv.config.Auth.Workloads, srv.clock.Latest, c.Logger)
-	if err != nil {
-		return nil, err
 	}
 	found, err := auth.New(c)
 	if err != nil {
@@ -74,18 +63,6 @@ func (srv *Server) trusted(state tls.ConnectionState) error {
 	return srv.clientFiles.CheckClient(state)
 }
 
-func grants(configured map[string]config.Access) (map[string]auth.Grants, error) {
-	found := make(map[string]auth.Grants, len(configured))
-	for name, access := range configured {
-		one, err := auth.ParseGrants(access.Roles...)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		found[name] = one
-	}
-	return found, nil
-}
-
 func issuer(c config.OIDC, expiryTime func() time.Time, log *slog.Logger) (*auth.OIDC, error) {
 	authorities, err := auth.Authorities(c.CAFile)
 	if err != nil {
@@ -97,26 +74,9 @@ func issuer(c config.OIDC, expiryTime func() time.Time, log *slog.Logger) (*auth
 	})
 }
 
-func workloads(configured map[string]config.Workload, expiryTime func() time.Time, log *slog.Logger) ([]auth.Workload, error) {
-	var found []auth.Workload
-	for _, name := range slices.Sorted(maps.Keys(configured)) {
-		w := configured[name]
-		roles, rolesErr := auth.ParseGrants(w.Roles...)
-		authorities, fileErr := auth.Authorities(w.CAFile)
-		verifier, err := auth.NewOIDC(auth.OIDCConfig{
-			Issuer: w.Issuer, Audience: w.Audience, Algorithms: auth.OIDCAlgorithms(), Authorities: authorities, KeysFile: w.KeysFile,
-			ExpiryTime: expiryTime, Logger: log,
-		})
-		if err := cmp.Or(rolesErr, fileErr, err); err != nil {
-			return nil, fmt.Errorf("Auth.Workloads.%s: %w", name, err)
-		}
-		found = append(found, auth.Workload{Name: name, Issuer: verifier, Claims: w.Claims, Roles: roles})
-	}
-	return found, nil
-}
-
 // loginConfig returns what honua login has to know, or nil if nobody can sign in with it.
-func loginConfig(c config.OIDC) *pb.GetLoginConfigResponse {
+func (srv *Server) loginConfig() *pb.GetLoginConfigResponse {
+	c := srv.authSettings().OIDC
 	if c.CLIClientID == "" {
 		return nil
 	}

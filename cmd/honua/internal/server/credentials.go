@@ -75,6 +75,7 @@ func (c *credentialStore) load() {
 // State returns a state with the newest tokens and sessions that this node knows. A joining node has none, because the
 // log that it replays has tokens that were revoked later.
 func (c *credentialStore) State() *fsm.State {
+	c.forgetOtherCluster()
 	if c.joining() {
 		return fsm.New()
 	}
@@ -85,6 +86,17 @@ func (c *credentialStore) State() *fsm.State {
 		c.loaded.Store(nil)
 	}
 	return c.store.State()
+}
+
+// forgetOtherCluster drops the credentials of the file once the node replays the log of another cluster. It then joins like
+// a node without a file.
+func (c *credentialStore) forgetOtherCluster() {
+	loaded := c.loaded.Load()
+	id := c.store.State().Meta().ClusterID
+	if loaded != nil && id != "" && id != loaded.Meta().ClusterID && !c.caughtUp() {
+		c.leaderSeen.Store(0)
+		c.loaded.Store(nil)
+	}
 }
 
 // joining reports whether this node has neither caught up, nor saved its credentials in an earlier run.

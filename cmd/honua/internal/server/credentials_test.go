@@ -114,3 +114,30 @@ func TestRestartRevivesNoExpiredToken(t *testing.T) {
 		t.Errorf("credentials expire by %v, which is before %v", now, expires)
 	}
 }
+
+// I34. A new cluster begins in the data directory of a lost one.
+func TestTokensOfAnotherClusterAreForgotten(t *testing.T) {
+	lost := admintest.New(t)
+	id := createToken(lost, admintest.Epoch.Add(time.Hour))
+	path := filepath.Join(t.TempDir(), "credentials.json")
+	openStore(lost.Store(), path, new(admintest.Epoch), new(true)).save(true, false)
+
+	first := &pb.InitCluster{ClusterId: "c2", ClusterName: "honua", SettingsDigest: "d1", Settings: &pb.SettingsValue{
+		PollIntervalMs: 30_000, Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}},
+	}}
+	command, err := fsm.Encode(fsm.Header{}, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: first}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	store := fsm.NewStore(fsm.New())
+	c := openStore(store, path, new(admintest.Epoch), new(false))
+	if c.State().Token(id) == nil {
+		t.Fatal("the file has no token")
+	}
+	if _, err := store.Apply(fsm.Entry{Index: 1, Term: 1, Data: command}); err != nil {
+		t.Fatal(err)
+	}
+	if c.State().Token(id) != nil || c.upToDate() {
+		t.Error("the node honours a token of the lost cluster")
+	}
+}

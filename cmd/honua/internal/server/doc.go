@@ -30,8 +30,8 @@
 //   - restrictions.json, credentials.json, default-environment.json: what a node needs to start without a leader. In
 //     that order, they hold the layers that stay private whichever version is active, the token hashes and session
 //     keys, and the name of the environment that is served at /ogc.
-//   - standing.json: the withdrawals that the node serves, which rank it without a leader, and the cluster and timeline
-//     of its journal. It is recreated if lost.
+//   - standing.json: the withdrawals that the node serves, which rank it without a leader, and the cluster of its
+//     journal. It is recreated if lost.
 //   - captures.json: the captures that the node serves, for a start without a leader. Without it, the node serves no
 //     environment that has captured tables until it has a leader.
 //   - layer-times.json: when each served layer last changed, for a start without a leader. It is recreated if lost.

@@ -19,6 +19,9 @@ func (srv *Server) measure() error {
 	if err := srv.metrics.Register(srv.certificateLifetimeMetric()); err != nil {
 		return err
 	}
+	if err := srv.metrics.Register(srv.watchMetrics()); err != nil {
+		return err
+	}
 	syncs := prometheus.CounterOpts{
 		Name: "honua_disk_file_syncs_total",
 		Help: "Fsyncs of this node's journal, versions and data files. The Raft log is not included.",
@@ -85,4 +88,33 @@ func (srv *Server) certificateLifetimeMetric() prometheus.Collector {
 			}
 		}
 	})
+}
+
+// watchMetrics shows a tool that leaks watches. It describes itself, because the admin API is opened later.
+func (srv *Server) watchMetrics() prometheus.Collector {
+	return &watchCollector{
+		server: srv,
+		open:   prometheus.NewDesc("honua_api_watches", "Open watches on this node, including the console's.", nil, nil),
+		refused: prometheus.NewDesc("honua_api_watches_refused_total",
+			"Watches that were refused at the limit of their caller, or of the node.", []string{"limit"}, nil),
+	}
+}
+
+type watchCollector struct {
+	server        *Server
+	open, refused *prometheus.Desc
+}
+
+// Describe implements prometheus.Collector.
+func (c *watchCollector) Describe(out chan<- *prometheus.Desc) {
+	out <- c.open
+	out <- c.refused
+}
+
+// Collect implements prometheus.Collector.
+func (c *watchCollector) Collect(out chan<- prometheus.Metric) {
+	stats := c.server.admin.WatchStats()
+	out <- prometheus.MustNewConstMetric(c.open, prometheus.GaugeValue, float64(stats.Open))
+	out <- prometheus.MustNewConstMetric(c.refused, prometheus.CounterValue, float64(stats.RefusedForCaller), "caller")
+	out <- prometheus.MustNewConstMetric(c.refused, prometheus.CounterValue, float64(stats.RefusedForNode), "node")
 }

@@ -16,7 +16,7 @@ import (
 // Each node has its own settings, but they should be the same on all nodes,
 // because the leader checks forwarded commands by its own.
 func (srv *Server) ownSettings() map[string]string {
-	own := authDigests(srv.config)
+	own := authDigests(&config.Config{Auth: srv.authSettings()})
 	own["Api.Tls.CaFile"] = ""
 	if srv.clientFiles != nil {
 		own["Api.Tls.CaFile"] = srv.clientFiles.Authorities()

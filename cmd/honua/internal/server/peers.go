@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 
-	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -52,17 +51,20 @@ func (r localReport) served() *pb.PeerReport {
 	return report
 }
 
-// nodeService adds the cluster's history to the status of the node's control loop.
+// nodeService adds the cluster's history and a probe of the disk to the status of the node's control loop.
 type nodeService struct {
 	*node.Node
-	cluster *cluster.Node
+	server *Server
 }
 
 // GetNodeStatus returns this node's status to a peer.
 func (s nodeService) GetNodeStatus(ctx context.Context, r *pb.GetNodeStatusRequest) (*pb.GetNodeStatusResponse, error) {
 	response, err := s.Node.GetNodeStatus(ctx, r)
 	if err == nil && r.GetIncludeLeaderChanges() {
-		response.LeaderChanges = leaderchange.Messages(s.cluster.Status().LeaderChanges.Changes())
+		response.LeaderChanges = leaderchange.Messages(s.server.cluster.Status().LeaderChanges.Changes())
+	}
+	if err == nil && probeRequested(ctx) {
+		response.FreeBytes, err = s.server.probedFreeBytes(ctx)
 	}
 	return response, err
 }

@@ -40,6 +40,8 @@ type Process struct {
 	// reloaded has the shared settings of the file, if a reload has found them in effect. It is here because it has to
 	// outlive a Server, and it is nil in a process that does not reload.
 	reloaded *atomic.Pointer[fileSettings]
+	// reloadedAuth is like reloaded, and has the section Auth of the last reload.
+	reloadedAuth *atomic.Pointer[config.Auth]
 }
 
 // recentBytes is how much of the log is kept in memory.
@@ -49,8 +51,8 @@ const recentBytes = 1 << 20
 const LastWords = time.Second
 
 // Serve implements `honua server`. It runs the node that the configuration file describes, until ctx is done. It
-// reports the node's status to systemd, and reloads the log levels on SIGHUP. Log messages go to the buffer `log`,
-// which the caller must flush.
+// reports the node's status to systemd, and reloads the log levels and the roles on SIGHUP. Log messages go to the buffer
+// `log`, which the caller must flush.
 func Serve(ctx context.Context, file string, dev bool, log *logging.Buffer) error {
 	hangups := make(chan os.Signal, 1) // buffers a SIGHUP that arrives during startup
 	signal.Notify(hangups, syscall.SIGHUP)
@@ -81,19 +83,22 @@ func Serve(ctx context.Context, file string, dev bool, log *logging.Buffer) erro
 	log.OnDrop(func(lines uint64) {
 		logger.Warn("log messages were dropped, because the log output did not take them", "dropped", lines)
 	})
+	servers := &supervisor{config: settings}
 	process.Exit = func(err error) {
 		logger.Error("this node ends its process; the others go on", "error", err)
 		log.Flush(LastWords)
+		servers.closePorts()
 		os.Exit(1)
 	}
 	process.reloaded = new(atomic.Pointer[fileSettings])
+	process.reloadedAuth = new(atomic.Pointer[config.Auth])
 	build := buildinfo.Get()
 	logger.InfoContext(ctx, "Honua GitOps starting", "version", build.Version, "commit", build.Commit, "node", settings.Cluster.NodeID)
 	for _, warning := range settings.Warnings {
 		logger.WarnContext(ctx, warning.String())
 	}
-	servers := &supervisor{config: settings, process: process}
-	reloads := &reloading{file: file, levels: levels, logger: logger, hangups: hangups, server: servers.current.Load}
+	servers.process = process
+	reloads := &reloading{file: file, levels: levels, logger: logger, hangups: hangups, auth: process.reloadedAuth, server: servers.current.Load}
 	if err := servers.begin(ctx); err != nil {
 		return fmt.Errorf("start node %s: %w", settings.Cluster.NodeID, err)
 	}

@@ -12,14 +12,15 @@ import (
 )
 
 // openSessions returns the sessions of people who sign in at the issuer, or nil if they cannot.
-func (srv *Server) openSessions(groups map[string]auth.Grants) *auth.Sessions {
+func (srv *Server) openSessions() *auth.Sessions {
 	client := srv.config.Auth.OIDC
 	if srv.issuer == nil || client.ClientID == "" {
 		return nil
 	}
 	store := srv.credentials
 	return auth.NewSessions(auth.SessionsConfig{
-		SignIn: srv.issuer.SignIn(client.ClientID, client.ClientSecret.Expand), Groups: groups,
+		SignIn: srv.issuer.SignIn(client.ClientID, client.ClientSecret.Expand), Current: srv.cluster.Linearize,
+		Groups: func() map[string]auth.Grants { return srv.readers.Groups() },
 		Keys:   func() [][]byte { return store.State().SessionKeys() },
 		Ended:  func(id string) bool { return store.State().SessionEnded(id) },
 		Leader: srv.leaderOfSessions,

@@ -78,6 +78,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			return err
 		}
 		s.current.Store(next)
+		next.applyRoles(ctx) // a reload may have come while it was opened
 		srv = next
 		ending.Go(func() {
 			replace(errReplaced)
@@ -122,6 +123,16 @@ func (s *supervisor) next(ctx context.Context, srv *Server, done <-chan error) (
 		if text := fmt.Sprint(err); text != logged && ctx.Err() == nil {
 			srv.logger.ErrorContext(ctx, "the disk can be written again, but this node cannot start", "error", err)
 			logged = text
+		}
+	}
+}
+
+// closePorts makes the node refuse connections. A process whose disk hangs cannot finish its exit, and its open ports would
+// let every client wait for a handshake.
+func (s *supervisor) closePorts() {
+	if srv := s.current.Load(); srv != nil {
+		for _, port := range srv.ports {
+			_ = port.Close() // the process ends next
 		}
 	}
 }

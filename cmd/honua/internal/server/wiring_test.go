@@ -16,7 +16,7 @@ func TestServerSetsEveryPartOfItsConfigs(t *testing.T) {
 	// These depend on the settings, are added by the step that opens the part, or have defaults that only tests replace.
 	exempt := []string{
 		"cluster.Config.TLS", "cluster.Config.State", "cluster.Config.Network",
-		"admin.Config.Authenticator", "admin.Config.Credentials", "admin.Config.Login", "admin.Config.Now",
+		"admin.Config.Authenticator", "admin.Config.Credentials", "admin.Config.Now",
 		"web.Config.Features", "web.Config.Webhook", "web.Config.Console", "web.Config.TLS",
 	}
 	for _, config := range []any{srv.clusterConfig(), srv.adminConfig(), srv.webConfig()} {

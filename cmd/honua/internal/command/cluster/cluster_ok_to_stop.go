@@ -29,8 +29,8 @@ func newOKToStopCommand(s *cli.Session) *cobra.Command {
 		Use:   "ok-to-stop NODE",
 		Short: "Check that the cluster keeps its quorum without a node",
 		Long: `Exit with 0 if a node can be stopped now, and otherwise with 2 and the reason. A voter can be stopped if the other
-voters that store a new log entry form a quorum, or if it is already down. A read replica can always be stopped.
-A stop is also refused if a rollback is possible now, and would not be afterwards.
+voters that store a new log entry and have room on their disks form a quorum, or if it is already down. A read
+replica can always be stopped. A stop is also refused if a rollback is possible now, and would not be afterwards.
 
 The check ignores broken layers and other problems. The command takes no lock, so stop one node at a time.`,
 		Example: "  honua cluster ok-to-stop node2 --wait 5m && ssh node2 sudo reboot",
@@ -99,6 +99,8 @@ func shortcoming(m stopcheck.Member) string {
 	switch {
 	case m.Replication == stopcheck.Silent:
 		return "does not respond to the leader"
+	case m.Replication == stopcheck.DiskFull:
+		return "has a full disk"
 	case m.AwaitsVote:
 		return "has no vote yet"
 	case m.Replication == stopcheck.Current:
