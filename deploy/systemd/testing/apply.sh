@@ -34,9 +34,8 @@ init() {
     honua context use ops" >"$work/said" 2>&1
 }
 history_limit_is() { operator 'honua settings show -o json' | jq -e ".gitOps.historyLimit == $1" >/dev/null; }
-locked_out() { # locked_out HOST
-  operator "honua token list --address ${ip[$1]}:7700 --cert ops/leaver.pem --key ops/leaver.key && exit 1; ((\$? == 4))" >/dev/null 2>&1
-}
+refuses() { operator "honua token list --address ${ip[$1]}:7700 $2 && exit 1; ((\$? == 4))" >/dev/null 2>&1; } # refuses HOST FLAGS
+locked_out() { refuses "$1" "--cert ops/${2:-leaver}.pem --key ops/${2:-leaver}.key"; }                          # locked_out HOST [NAME]
 empty() { local name; for name in "${nodes[@]}"; do root "$name" 'test ! -e /etc/honua/appsettings.Production.json'; done; }
 
 say 'cluster apply checks every host first'
@@ -102,14 +101,33 @@ eventually 'all is well' well
 say 'a host is down'
 started=$(of node1 InvocationID; of node3 InvocationID)
 docker stop -t 30 "$project-node2" >/dev/null
-edit ops/settings.json '.GitOps.HistoryLimit = 400 | .Backup.Keep = 9'
+operator 'honua tls client --dir ops --name leaked --role admin' >/dev/null
+! locked_out node1 leaked || fail 'the certificate is refused before its lockout'
+edit ops/settings.json '.GitOps.HistoryLimit = 400 | .Backup.Keep = 9 | .Auth.Identities.leaked.Roles = []'
 apply 1 'the quorum needs it while node2 is down' '--dir ops'
 history_limit_is 400
+for name in node1 node3; do eventually "the lockout is in effect on $name" locked_out "$name" leaked; done
 [[ $(of node1 InvocationID; of node3 InvocationID) == "$started" ]] || fail 'a node was restarted although the quorum needed it'
 docker start "$project-node2" >/dev/null
 eventually 'systemd runs on node2' running node2
 apply 0 'update Backup.Keep.*; restart' '--dir ops'
 operator 'honua cluster status -o json' | jq -e '.servers | all(.backup.keep == 9)' >/dev/null
+settled ops
+
+say 'a deleted secret, and a misspelt branch'
+operator 'echo Auth__Identities__ghost__Roles__0=admin >ops/honua.env; honua tls client --dir ops --name ghost --role viewer' >/dev/null
+apply 0 'update honua.env; restart' '--dir ops'
+! locked_out node1 ghost || fail 'the variable is not in effect'
+operator 'rm ops/honua.env'
+apply 0 'delete honua.env; restart' '--dir ops'
+for name in "${nodes[@]}"; do
+  locked_out "$name" ghost || fail "the deleted variable is in effect on $name"
+  root "$name" 'test ! -s /etc/honua/honua.env'
+done
+operator 'cp ops/settings.json settings.good'
+edit ops/settings.json '.GitOps.Environments.production.Branch = "misspelt"'
+conflict 'could not read the repository' '--dir ops'
+operator 'cp settings.good ops/settings.json'
 settled ops
 
 say 'a stopped node, and a removed one'

@@ -92,7 +92,16 @@ func Resolve(flags Options, env func(string) string) (Target, error) {
 	target.Context = name
 	target.CertFile = o.Cert
 	target.TLS, err = (&Context{TLS: saved.TLS, CA: cmp.Or(o.CA, saved.CA), Cert: o.Cert, Key: o.Key}).LoadTLS()
+	if err == nil && o.Cert != "" && target.Token == "" && target.TokenSource == nil {
+		alwaysPresentCertificate(target.TLS)
+	}
 	return target, err
+}
+
+// alwaysPresentCertificate makes a node say that it does not trust the client's only credential. Go omits a certificate whose
+// CA the node does not list, and the node then reports that there are no credentials.
+func alwaysPresentCertificate(config *tls.Config) {
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &config.Certificates[0], nil }
 }
 
 // selected returns the context that the options name, else the current one, else nil.

@@ -29,6 +29,10 @@ type drift struct {
 	next *config.Config
 	// files are the other files that change. records has those of which only the host's record does.
 	files, records []string
+	// deleted are the files that the directory once installed, and no longer has.
+	deleted []string
+	// movesRepository is set if the repository or a branch changes, and changesRoles if the process lacks some roles.
+	movesRepository, changesRoles bool
 	// reload is set if the running process has to read its settings file again.
 	reload bool
 	// restartFor says why the running process is outdated, once the files have changed.
@@ -36,7 +40,7 @@ type drift struct {
 	ignored    []string
 }
 
-func (d drift) changesFiles() bool { return len(d.keys)+len(d.files)+len(d.records) > 0 }
+func (d drift) changesFiles() bool { return len(d.keys)+len(d.files)+len(d.deleted)+len(d.records) > 0 }
 
 // compare finds the drift of an installed node. An error says why the directory cannot manage it. With keepJoin, the
 // node keeps its own list of peers.
@@ -64,12 +68,16 @@ func compare(node Node, keepJoin bool, now time.Time) (d drift, err error) {
 		return d, err
 	}
 	d.keys = keys
-	d.next, err = config.Parse(layout.Settings(), next, nextEnviron(node))
+	d.deleted = archive.Deletes(d.installed)
+	d.next, err = config.Parse(layout.Settings(), next, nextEnviron(node, d.deleted))
 	if err != nil {
 		return d, fmt.Errorf("its settings would be invalid with the variables of %s: %w", nodearchive.Environment, err)
 	}
+	variables, _ := nodearchive.ParseEnvironment(host.Environment) // systemd skips invalid lines too
+	present, err := config.Parse(layout.Settings(), host.Settings, variables)
+	d.movesRepository = err != nil || !nodearchive.SameRepository(present, d.next)
 	d.compareFiles(node, now)
-	d.ignored, err = archive.IgnoredKeys(next, nodearchive.VariableNames(nextEnviron(node)))
+	d.ignored, err = archive.IgnoredKeys(next, nodearchive.VariableNames(nextEnviron(node, d.deleted)))
 	if err != nil {
 		return d, err
 	}
@@ -78,9 +86,9 @@ func compare(node Node, keepJoin bool, now time.Time) (d drift, err error) {
 }
 
 // nextEnviron returns the variables that a node has after the run.
-func nextEnviron(node Node) []string {
+func nextEnviron(node Node, deleted []string) []string {
 	content := node.Archive.Files[nodearchive.Environment]
-	if content == nil {
+	if content == nil && !slices.Contains(deleted, nodearchive.Environment) {
 		content = node.Host.Environment
 	}
 	environ, _ := nodearchive.ParseEnvironment(content) // systemd skips invalid lines too
@@ -127,13 +135,12 @@ func (d *drift) compareFiles(node Node, now time.Time) {
 			d.files = append(d.files, name)
 		}
 	}
-	d.files = append(d.files, node.Archive.Deletes(d.installed)...)
 	// The host's records are the baseline of the next run, so they follow even if nothing else changes.
 	if len(d.keys) == 0 && !bytes.Equal(files[nodearchive.SharedSettings], node.Host.Received.Settings) {
 		d.records = append(d.records, nodearchive.SharedSettings)
 	}
 	for _, name := range d.otherDigests(node) {
-		if !slices.Contains(d.files, name) {
+		if !slices.Contains(d.files, name) && !slices.Contains(d.deleted, name) {
 			d.records = append(d.records, name)
 		}
 	}
@@ -193,8 +200,9 @@ func (d *drift) compareProcess(host Host, next []byte) error {
 	if host.RunsOldBinary {
 		d.restartFor = append(d.restartFor, newBinary)
 	}
-	extra := slices.DeleteFunc(slices.Clone(d.files), func(name string) bool { return !nodearchive.IsExtra(name) })
+	extra := slices.DeleteFunc(slices.Concat(d.files, d.deleted), func(name string) bool { return !nodearchive.IsExtra(name) })
 	d.restartFor = append(d.restartFor, slices.Compact(slices.Sorted(slices.Values(append(extra, host.NotLoaded...))))...)
+	d.changesRoles = slices.ContainsFunc(d.keys, nodearchive.GivesRoles)
 	if host.LoadedSettings == nil {
 		d.restartFor = append(d.restartFor, "a settings file that has changed since its start")
 		return nil
@@ -203,6 +211,10 @@ func (d *drift) compareProcess(host Host, next []byte) error {
 	wanted, wantedErr := config.ReadKeys("the next settings", next)
 	keys := loaded.Changes(wanted)
 	d.restartFor = append(d.restartFor, keys.Where(config.Key.NeedsRestart).Names()...)
+	d.changesRoles = d.changesRoles || slices.ContainsFunc(keys, nodearchive.GivesRoles)
+	if !host.isCurrent() {
+		d.restartFor = append(d.restartFor, keys.Where(nodearchive.GivesRoles).Names()...)
+	}
 	// A reload also tells the cluster that shared keys in the file are no new edit, which it would follow after a restart.
 	d.reload = len(slices.Concat(keys, d.keys).Of(config.ClassReload, config.ClassShared)) > 0
 	return errors.Join(loadedErr, wantedErr)

@@ -42,6 +42,7 @@ type Step struct {
 	Description string   `json:"description"`
 	Keys        []string `json:"keys,omitempty"`
 	Files       []string `json:"files,omitempty"`
+	Deleted     []string `json:"deleted,omitempty"`
 	Done        bool     `json:"done"`
 
 	// binary replaces the host's, unless it is nil.
@@ -53,6 +54,10 @@ type Step struct {
 	trust                                                []byte
 	// certificateOnly holds back the other files of the archive.
 	certificateOnly bool
+	// rolesRevision is set if the step installs only the archive's roles. It is the revision that the host then has.
+	rolesRevision string
+	// testsRepository is set if the host's check shows whether a changed repository can be read.
+	testsRepository bool
 	phase           caPhase
 	// These replace parts of the directory's archive, if they are set.
 	join        []string
@@ -114,6 +119,7 @@ func NewPlan(facts *Facts) Plan {
 		p.checkDirectoryIsCurrent()
 		p.planSharedSettings()
 		p.planNodes()
+		p.holdUntestedRepository()
 	} else {
 		p.planFounding()
 	}
@@ -147,10 +153,10 @@ func (p *planner) compareNodes() {
 	}
 }
 
-// warnOfLostVariables names the variables that a host loses when the directory's honua.env replaces its own.
+// warnOfLostVariables names the variables that a host loses when its honua.env is replaced or deleted.
 func (p *planner) warnOfLostVariables(node Node) {
 	own, _ := nodearchive.ParseEnvironment(node.Host.Environment) // systemd skips invalid lines too
-	kept := nodearchive.VariableNames(nextEnviron(node))
+	kept := nodearchive.VariableNames(nextEnviron(node, p.drifts[node.name()].deleted))
 	lost := slices.DeleteFunc(nodearchive.VariableNames(own), func(name string) bool { return slices.Contains(kept, name) })
 	if len(lost) > 0 && p.selected(node) {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("%s loses the variables %s, which the directory's %s lacks",

@@ -148,7 +148,7 @@ func (p *planner) planUploads() {
 			continue
 		}
 		first := &p.Steps[i] // later steps use the same installer
-		first.installer = p.installerFor(node, first.binary)
+		first.installer = p.installerFor(node, *first)
 		var size int64
 		for _, binary := range []*Binary{first.binary, first.installer.upload} {
 			if binary != nil {
@@ -162,13 +162,17 @@ func (p *planner) planUploads() {
 	}
 }
 
-func (p *planner) installerFor(node Node, next *Binary) installerSource {
+func (p *planner) installerFor(node Node, step Step) installerSource {
 	host := node.Host
 	own := p.Request.Own
+	performs := Release.performsSteps
+	if len(step.Deleted) > 0 || step.testsRepository {
+		performs = Release.isCurrent
+	}
 	switch {
-	case next != nil && next.performsSteps():
+	case step.binary != nil && performs(step.binary.Release):
 		return installerSource{path: installer.UploadedBinary}
-	case host.performsSteps():
+	case performs(host.Release):
 		return installerSource{path: host.binaryPath()}
 	case own.Platform != host.Platform:
 		p.conflict("platform", node.name(), "its version, %s, cannot perform the steps of this CLI, which does not run on %s either: "+

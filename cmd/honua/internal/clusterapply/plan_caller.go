@@ -50,7 +50,7 @@ func (p *planner) nextSettings(node Node) (*config.Config, config.Keys) {
 	if err != nil { // the directory was checked before the survey
 		return nil, nil
 	}
-	next, _ := config.Parse(node.name(), content, nextEnviron(node)) // the host's check reports invalid variables
+	next, _ := config.Parse(node.name(), content, nextEnviron(node, nil)) // the host's check reports invalid variables
 	return next, nil
 }
 
@@ -78,7 +78,7 @@ func (c Caller) staysAdmin(next *config.Config, changed config.Keys) bool {
 	case c.Authentication == auth.ByWorkload:
 		return unchanged("auth.workloads")
 	case c.Authentication == auth.ByToken: // a token of the cluster has its own roles
-		return c.Name != auth.AdminTokenIdentity || unchanged("auth.admintoken")
+		return c.Name != auth.AdminTokenIdentity || (next.Auth.AdminToken != "" && unchanged("auth.admintoken"))
 	}
 	return false // the caller has no credentials, and will need some
 }

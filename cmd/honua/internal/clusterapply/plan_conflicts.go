@@ -79,6 +79,21 @@ func (p *planner) planSharedSettings() {
 	p.Warnings = append(p.Warnings, p.Cluster.Weakened...)
 }
 
+// holdUntestedRepository leaves the shared settings as they are if they name another repository or branch, and no voter
+// tests that first.
+func (p *planner) holdUntestedRepository() {
+	shares := func(step Step) bool { return step.Action == Share }
+	moves := slices.ContainsFunc(p.Nodes, func(node Node) bool { return p.drifts[node.name()].movesRepository })
+	tested := slices.ContainsFunc(p.Steps, func(step Step) bool { return step.testsRepository })
+	if !moves || tested || !slices.ContainsFunc(p.Steps, shares) {
+		return
+	}
+	p.Steps = slices.DeleteFunc(p.Steps, shares)
+	p.Settings = p.Settings[:0]
+	p.block("repository_untested", "", "the shared settings stay as they are, because no voter can test the changed repository in this run. "+
+		"To apply them untested, run: %s", p.settingsApplyCommand())
+}
+
 func (p *planner) checkAgainstBaseline(changes []view.SettingChange) {
 	baseline := p.baseline()
 	var inCluster []view.SettingChange

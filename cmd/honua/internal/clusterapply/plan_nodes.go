@@ -9,6 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/installer"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 	"github.com/honua-io/honua-gitops/internal/view"
 )
 
@@ -122,13 +123,14 @@ func (p *planner) planRestart(node Node, reasons string) {
 	if obstacle == "" {
 		step := p.nodeStep(Restart, node, "restart")
 		step.restart = true
-		if step.binary == nil && len(step.Keys)+len(step.Files) == 0 {
+		if step.binary == nil && len(step.Keys)+len(step.Files)+len(step.Deleted) == 0 {
 			step.Description = "restart for " + reasons
 		}
 		p.Steps = append(p.Steps, step)
 		return
 	}
-	p.block("restart_blocked", node.name(), "it needs a restart for %s, but %s. Its files stay as they are until then", reasons, obstacle)
+	p.block("restart_blocked", node.name(), "it needs a restart for %s, but %s. These changes wait until then", reasons, obstacle)
+	p.planRoles(node)
 	// A certificate for the same key and host needs no restart, and may be what the cluster needs to get a leader.
 	d := p.drifts[node.name()]
 	sameHost := d.installed.Node.Host == node.Archive.Node.Host
@@ -140,6 +142,22 @@ func (p *planner) planRestart(node Node, reasons string) {
 		step.Description = describe(node, step)
 		p.Steps = append(p.Steps, step)
 	}
+}
+
+// planRoles gives a node that cannot restart the directory's roles, because a lockout must not wait (I34).
+func (p *planner) planRoles(node Node) {
+	d := p.drifts[node.name()]
+	if !d.changesRoles || !node.Host.isCurrent() {
+		return
+	}
+	next, err := node.Archive.UpdateRoles(nodearchive.Layout{}, d.installed)
+	if err != nil {
+		p.block("unmanaged", node.name(), "its roles cannot be updated: %v", err)
+		return
+	}
+	step := Step{Action: Update, Node: node.name(), Keys: d.keys.Where(nodearchive.GivesRoles).Names(), reload: true, rolesRevision: next.Revision()}
+	step.Description = describe(node, step, "reload")
+	p.Steps = append(p.Steps, step)
 }
 
 // repairsUnit reports whether the run replaces an edited unit. Somebody may rely on the edit, so the node must be named.
@@ -171,6 +189,9 @@ func (p *planner) restartObstacle(name string) string {
 		return "no leader can confirm that this is safe"
 	}
 	for _, member := range p.Cluster.Quorum.Check(name).WaitsFor {
+		if member.Replication == stopcheck.DiskFull {
+			return "the quorum needs it while the disk of " + member.ID + " is full"
+		}
 		returns := slices.ContainsFunc(p.Steps, func(step Step) bool { return slices.Contains(step.awaits, member.ID) })
 		runs := slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.name() == member.ID && node.Host.Service == Running })
 		if server := p.Cluster.server(member.ID); !returns && !runs && server != nil && server.Started == nil {
@@ -200,8 +221,9 @@ func (p *planner) filesStep(action Action, node Node) Step {
 	}
 	p.warnOfRole(node)
 	return Step{
-		Action: action, Node: node.name(), Keys: d.keys.Names(), Files: slices.Concat(d.files, d.records),
-		skipHostCheck: p.Request.SkipHostCheck, join: d.join, certificate: d.certificate,
+		Action: action, Node: node.name(), Keys: d.keys.Names(), Files: slices.Concat(d.files, d.records), Deleted: d.deleted,
+		testsRepository: d.movesRepository && !d.installed.Node.Replica,
+		skipHostCheck:   p.Request.SkipHostCheck, join: d.join, certificate: d.certificate,
 	}
 }
 
@@ -267,6 +289,9 @@ func describe(node Node, step Step, verbs ...string) string {
 	}
 	if changed := slices.Concat(step.Keys, step.Files); len(changed) > 0 {
 		parts = append(parts, "update "+strings.Join(changed, ", "))
+	}
+	if len(step.Deleted) > 0 {
+		parts = append(parts, "delete "+strings.Join(step.Deleted, ", "))
 	}
 	return strings.Join(append(parts, verbs...), "; ")
 }

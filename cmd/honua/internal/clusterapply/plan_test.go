@@ -41,7 +41,7 @@ func shared(historyLimit uint32) view.Settings {
 }
 
 func testBinary(name, version string) *Binary {
-	release := Release{Version: version, OldestFormat: 12, NewestFormat: 13}
+	release := Release{Version: version, OldestFormat: 12, NewestFormat: 14}
 	return &Binary{Path: name, Digest: name, Platform: "linux/amd64", Size: 60 << 20, Release: release}
 }
 
@@ -192,9 +192,9 @@ func summary(plan Plan) string {
 	var lines []string
 	for _, step := range plan.Steps {
 		var actions []string
-		for i, wanted := range []bool{step.binary != nil, step.reload, step.restart, step.founds, step.paused, step.certificateOnly} {
+		for i, wanted := range []bool{step.binary != nil, step.reload, step.restart, step.founds, step.paused, step.certificateOnly, step.rolesRevision != ""} {
 			if wanted {
-				actions = append(actions, []string{"swap", "reload", "restart", "--new-cluster", "--paused", "certificate"}[i])
+				actions = append(actions, []string{"swap", "reload", "restart", "--new-cluster", "--paused", "certificate", "roles"}[i])
 			}
 		}
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %s", step.Action, step.Node))+fmt.Sprint(actions))
@@ -208,6 +208,8 @@ func summary(plan Plan) string {
 }
 
 const lockout = `, "Auth": {"AdminToken": "a-secret-of-twenty-letters", "Identities": {"grace": {"Roles": []}}}`
+
+const onlyLockout = `, "Auth": {"Identities": {"grace": {"Roles": []}}}`
 
 type planCase struct {
 	arrange func(*site)
@@ -423,12 +425,29 @@ func TestPlanLeavesDecisionsToPeople(t *testing.T) {
 		"another node": {func(s *site) { *s.host(2) = *s.host(3) }, "blocked unmanaged n2"},
 		"another role": {func(s *site) { s.Nodes[2].Archive.Node.Replica = true }, "skipped role n3"},
 		"a host is down": {func(s *site) { s.down(2, Host{Unreachable: "down"}); s.edit(lockout) },
-			"blocked unreachable n2; blocked restart_blocked n1; blocked restart_blocked n3"},
+			"update n1[reload roles]; update n3[reload roles]; blocked unreachable n2; blocked restart_blocked n1; blocked restart_blocked n3"},
+		"a host is down, and only roles change": {func(s *site) { s.down(2, Host{Unreachable: "down"}); s.edit(onlyLockout) },
+			"update n1[reload]; update n3[reload]; blocked unreachable n2"},
+		"a host is down, and the others run 0.13": {func(s *site) {
+			s.down(2, Host{Unreachable: "down"})
+			s.edit(onlyLockout)
+			s.host(1).NewestFormat = 13
+			s.host(3).NewestFormat = 13
+		}, "blocked unreachable n2; blocked restart_blocked n1; blocked restart_blocked n3"},
+		"a host is down, and nobody tests a new branch": {func(s *site) {
+			s.down(2, Host{Unreachable: "down"})
+			s.edit(`, "GitOps:Watcher:Branch": "next", "Backup": {"Keep": 3}`)
+			s.Directory.Shared.GitOps.Environments["production"] = view.EnvironmentSettings{Branch: "next"}
+		}, "blocked unreachable n2; blocked restart_blocked n1; blocked restart_blocked n3; blocked repository_untested"},
+		"another voter's disk is full": {func(s *site) {
+			s.Cluster.Quorum.Members[1].Replication = stopcheck.DiskFull
+			s.edit(`, "Backup": {"Keep": 3}`)
+		}, "restart n2[restart]; blocked restart_blocked n1; blocked restart_blocked n3"},
 		"a host is down, and a certificate is due": {func(s *site) {
 			s.Nodes[0].Archive.Files[nodearchive.Certificate] = s.renewedCertificate(1, 300*day)
 			s.install(1)
 			s.down(2, Host{Unreachable: "down"})
-			s.edit(lockout)
+			s.edit(`, "Backup": {"Keep": 3}`)
 		}, "renew n1[]; update n1[certificate]; blocked unreachable n2; blocked restart_blocked n1; blocked restart_blocked n3"},
 		"mixed versions":         {func(s *site) { s.host(2).Version = "2.0.0" }, "skipped mixed_versions"},
 		"a disabled unit":        {func(s *site) { s.host(2).Disabled = true }, "skipped unit_disabled n2"},
@@ -513,9 +532,52 @@ func TestPlanNamesTheVariablesThatAHostLoses(t *testing.T) {
 	}
 }
 
+func TestPlanDeletesTheLastSecretsWithAnInstallerThatCan(t *testing.T) {
+	s := newSite()
+	s.setFile(nodearchive.Environment, []byte("Auth__AdminToken=a-secret-of-twenty-letters"))
+	s.setFile("files/a", []byte("a"))
+	s.installAll()
+	for i, node := range s.Nodes {
+		s.Nodes[i].Revisions = []string{node.Archive.Revision()}
+		delete(node.Archive.Files, nodearchive.Environment)
+		delete(node.Archive.Files, "files/a")
+	}
+	s.host(3).NewestFormat = 13
+	steps := NewPlan(s.Facts).Steps
+	if len(steps) != 3 {
+		t.Fatalf("got %+v", steps)
+	}
+	for _, step := range steps {
+		if step.Description != "delete files/a, honua.env; restart" || (step.installer.upload != nil) != (step.Node == "n3") {
+			t.Errorf("got %+v", step)
+		}
+	}
+	s.Caller = Caller{Name: "admin-token", Authentication: "token"}
+	if got := summary(NewPlan(s.Facts)); got != "conflict locks_out_caller" {
+		t.Errorf("the caller's own token is deleted: %s", got)
+	}
+}
+
+// The host then has settings that no archive of the directory has, and they must not pass for those of another copy.
+func TestPlanContinuesAfterInstallingOnlyRoles(t *testing.T) {
+	s := newSite()
+	s.down(2, Host{Unreachable: "down"})
+	s.edit(lockout)
+	step := NewPlan(s.Facts).Steps[0]
+	node := &s.Nodes[0]
+	next := must(node.Archive.UpdateRoles(nodearchive.Layout{}, must(compare(*node, false, s.Now)).installed))
+	node.Host.Settings = next.Settings
+	node.Host.Received.Settings = next.Shared
+	node.Revisions = append(node.Revisions, step.rolesRevision)
+	if conflicts := NewPlan(s.Facts).Conflicts; len(conflicts) > 0 {
+		t.Errorf("got %+v", conflicts)
+	}
+}
+
 func TestPlanDoesNotLockOutItsCaller(t *testing.T) {
 	const (
 		refused  = "conflict locks_out_caller"
+		reloads  = "update n1[reload]; update n2[reload]; update n3[reload]"
 		restarts = "restart n3[restart]; restart n2[restart]; restart n1[restart]"
 	)
 	const lockedOut = `, "Auth": {"Identities": {"Alice": {"Roles": ["admin@staging"]}}}`
@@ -538,8 +600,8 @@ func TestPlanDoesNotLockOutItsCaller(t *testing.T) {
 		"by name":          {func(s *site) { s.edit(lockedOut) }, refused},
 		"in a new cluster": {func(s *site) { s.loseAll(); s.Directory.Unused = true; s.edit(lockedOut) }, refused},
 		"by a variable":    {func(s *site) { s.setFile(nodearchive.Environment, []byte("Auth__Identities__alice__Roles__0=viewer")) }, refused},
-		"listed as admin":  {func(s *site) { s.edit(`, "Auth": {"Identities": {"alice": {"Roles": ["admin"]}}}`) }, restarts},
-		"a token":          {as(Caller{Name: "alice", Authentication: "token"}, lockedOut), restarts},
+		"listed as admin":  {func(s *site) { s.edit(`, "Auth": {"Identities": {"alice": {"Roles": ["admin"]}}}`) }, reloads},
+		"a token":          {as(Caller{Name: "alice", Authentication: "token"}, lockedOut), reloads},
 		"the admin token":  {as(Caller{Name: "admin-token", Authentication: "token"}, lockout), refused},
 		"a group's role":   {signIn("viewer"), refused},
 		"the same group":   {signIn("admin"), restarts},

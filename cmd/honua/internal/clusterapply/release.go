@@ -19,6 +19,13 @@ type Release struct {
 // an unsupported release.
 func (r Release) performsSteps() bool { return r.NewestFormat > 0 }
 
+// formatOfRoleReloads is the format of release 0.14.
+const formatOfRoleReloads = 14
+
+// isCurrent reports whether a node reloads its roles, and whether its installer deletes every file that the directory has
+// lost, and tests a changed repository. Those of 0.13 do not.
+func (r Release) isCurrent() bool { return r.NewestFormat >= formatOfRoleReloads }
+
 func ownRelease() Release {
 	return Release{Version: buildinfo.Get().Build(), OldestFormat: format.Floor, NewestFormat: format.Newest}
 }

@@ -2,6 +2,7 @@ package clusterapply
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -207,7 +208,7 @@ func (r Runner) apply(ctx context.Context, step Step) error {
 		return err
 	}
 	if archive != nil && !archive.CertificatesOnly() {
-		if err := r.Dir.RecordSent(archive); err != nil {
+		if err := r.Dir.RecordRevision(step.Node, cmp.Or(step.rolesRevision, archive.Revision())); err != nil {
 			return err
 		}
 	}
@@ -220,7 +221,7 @@ func (r Runner) apply(ctx context.Context, step Step) error {
 func (r Runner) requestFor(step Step, operation installer.Operation) (installer.Request, *nodearchive.Archive, error) {
 	request := installer.Request{
 		Operation: operation, Trust: step.trust, Binary: step.binary != nil, Unit: step.unit, Reload: step.reload, Restart: step.restart,
-		NewCluster: step.founds, Paused: step.paused, SkipHostCheck: step.skipHostCheck,
+		NewCluster: step.founds, Paused: step.paused, SkipHostCheck: step.skipHostCheck, RolesOnly: step.rolesRevision != "",
 	}
 	if step.trust != nil {
 		return request, nil, nil

@@ -2,7 +2,6 @@ package clusterapply
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	_ "embed" // for the script
 	"encoding/base64"
@@ -11,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -58,7 +56,7 @@ type session struct {
 	process  *exec.Cmd
 	input    io.WriteCloser
 	output   *bufio.Reader
-	messages bytes.Buffer
+	messages sshMessages
 	// hangUp closes the pipes, which ends any read or write, the heartbeats and ssh.
 	hangUp     context.CancelFunc
 	heartbeats sync.WaitGroup
@@ -74,10 +72,11 @@ func (s SSH) open(ctx context.Context, host string) (*session, error) {
 	lifetime, hangUp := context.WithCancel(context.WithoutCancel(ctx))
 	// Every login shell can run "sh", and the script follows on its input. A valid host never begins with a hyphen, so ssh
 	// cannot take it for an option.
-	process := exec.CommandContext(lifetime, s.command[0], slices.Concat(s.command[1:], []string{host, "sh"})...)
+	process := exec.CommandContext(lifetime, s.command[0], append(s.argumentsFor(ctx, host), host, "sh")...)
 	input, inputErr := process.StdinPipe()
 	output, outputErr := process.StdoutPipe()
 	opened := &session{host: host, process: process, input: input, output: bufio.NewReader(output), hangUp: hangUp}
+	opened.messages.screen = s.screen
 	process.Stderr = &opened.messages
 	process.Cancel = func() error { return errors.Join(input.Close(), output.Close()) }
 	process.WaitDelay = exitDelay
@@ -111,6 +110,7 @@ func (s *session) start(ctx context.Context, ssh SSH) error {
 	_, _ = fmt.Fprintln(s.input, commandLine(append(words, ssh.temporary...))) // if ssh has exited, its status says why
 	missing, err := s.readGreeting()
 	if err == nil && missing == "" {
+		s.messages.endLogin()
 		return nil
 	}
 	exit := s.wait()

@@ -1,11 +1,15 @@
 package clusterapply
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/installer"
@@ -40,6 +44,10 @@ var (
 type SSH struct {
 	// command is followed by the host and the remote command.
 	command []string
+	// isDefault is set unless the user has given the command.
+	isDefault bool
+	// screen gets what ssh prints during a login, which may ask a person to do something.
+	screen io.Writer
 	// directory is on the host, and has the lock.
 	directory string
 	// temporary has the files that the host deletes when a session ends, however it ends.
@@ -48,11 +56,12 @@ type SSH struct {
 }
 
 // NewSSH returns a client for the system's ssh, or for another command line, which a shell interprets if it has to.
-func NewSSH(line string) (SSH, error) {
+func NewSSH(line string, screen io.Writer) (SSH, error) {
 	command := strings.Fields(line)
+	isDefault := len(command) == 0
 	switch {
-	case len(command) == 0:
-		command = []string{"ssh", "-T", "-o", "ConnectTimeout=10", "-o", "ServerAliveInterval=15"}
+	case isDefault:
+		command = []string{"ssh", "-T", "-o", "ServerAliveInterval=15"}
 	case strings.ContainsAny(line, "\"'`$|&;<>()") || strings.Contains(command[0], "="):
 		if _, err := exec.LookPath("sh"); err != nil {
 			return SSH{}, errors.New("--ssh has quotes or other shell syntax, but this machine has no sh: put the options into ~/.ssh/config")
@@ -64,7 +73,56 @@ func NewSSH(line string) (SSH, error) {
 		}
 	}
 	temporary := []string{installer.UploadedBinary, installerBinary, installer.UndoFile}
-	return SSH{command: command, directory: installer.RunDirectory, temporary: temporary, lease: defaultLease}, nil
+	return SSH{command: command, isDefault: isDefault, screen: screen, directory: installer.RunDirectory, temporary: temporary, lease: defaultLease}, nil
+}
+
+// configTimeout is how long ssh may take to print its configuration.
+const configTimeout = 10 * time.Second
+
+// argumentsFor returns the arguments that precede a host. A short timeout finds a dead host quickly. But it would override the
+// user's own, and it includes the whole login at a jump host, where a person may have to type.
+func (s SSH) argumentsFor(ctx context.Context, host string) []string {
+	arguments := slices.Clone(s.command[1:])
+	if !s.isDefault {
+		return arguments
+	}
+	ctx, cancel := context.WithTimeout(ctx, configTimeout)
+	defer cancel()
+	options, _ := exec.CommandContext(ctx, s.command[0], "-G", host).Output() // the login reports what is wrong
+	for line := range strings.Lines(string(options)) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if slices.Contains([]string{"proxyjump", "proxycommand", "connecttimeout"}, name) && value != "none" {
+			return arguments
+		}
+	}
+	return append(arguments, "-o", "ConnectTimeout=10")
+}
+
+// sshMessages collects the standard error of ssh, and shows it until the login is over.
+type sshMessages struct {
+	mu     sync.Mutex
+	text   strings.Builder
+	screen io.Writer
+}
+
+func (m *sshMessages) Write(p []byte) (int, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, _ = io.WriteString(m.screen, terminal.Sanitize(strings.ReplaceAll(string(p), "\r", ""))) // the login does not depend on it
+	return m.text.Write(p)
+}
+
+// endLogin stops showing messages.
+func (m *sshMessages) endLogin() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.screen = io.Discard
+}
+
+func (m *sshMessages) String() string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.text.String()
 }
 
 // expandHome replaces a leading ~/ as a shell would, because Windows has none.

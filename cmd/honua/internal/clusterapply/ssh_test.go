@@ -35,7 +35,7 @@ func newLocalHost(t *testing.T) *localHost {
 	h.standIn("ssh", `echo "$*" >>"${0%/*}/logins"; echo Welcome; PATH=${0%/*}:$PATH; exec "$2"`)
 	h.standIn("id", "echo 1000")
 	h.standIn("sudo", `shift; exec "$@"`)
-	h.SSH = must(NewSSH("exec sh '" + h.dir + "/ssh'"))
+	h.SSH = must(NewSSH("exec sh '"+h.dir+"/ssh'", io.Discard))
 	h.directory = filepath.Join(h.dir, "run")
 	h.temporary = []string{h.path("honua.upload")}
 	return h
@@ -236,11 +236,41 @@ func TestUploadLeavesOnlyACompleteBinary(t *testing.T) {
 func TestSSHOptionNeedsNoShellForTheHomeDirectory(t *testing.T) {
 	t.Setenv("HOME", "/home/ada")
 	t.Setenv("PATH", t.TempDir())
-	if ssh, err := NewSSH("ssh -i ~/.ssh/prod"); err != nil || strings.Join(ssh.command, " ") != "ssh -i /home/ada/.ssh/prod" {
+	if ssh, err := NewSSH("ssh -i ~/.ssh/prod", io.Discard); err != nil || strings.Join(ssh.command, " ") != "ssh -i /home/ada/.ssh/prod" {
 		t.Errorf("got %q, %v", ssh.command, err)
 	}
-	if _, err := NewSSH("ssh -o 'User ada'"); err == nil || !strings.Contains(err.Error(), "has no sh") {
+	if _, err := NewSSH("ssh -o 'User ada'", io.Discard); err == nil || !strings.Contains(err.Error(), "has no sh") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestShortTimeoutIsOnlyForADirectLoginWithoutOneOfItsOwn(t *testing.T) {
+	h := newLocalHost(t)
+	t.Setenv("PATH", h.dir)
+	for options, short := range map[string]bool{
+		"connecttimeout none": true, "proxycommand none": true,
+		"connecttimeout 120": false, "proxyjump bastion": false, "proxycommand open-browser %h": false,
+	} {
+		h.standIn("ssh", "echo 'user ada'; echo '"+options+"'")
+		arguments := must(NewSSH("", io.Discard)).argumentsFor(t.Context(), "host")
+		if strings.Contains(strings.Join(arguments, " "), "ConnectTimeout") != short {
+			t.Errorf("with %s, the arguments are %q", options, arguments)
+		}
+	}
+}
+
+// follower is a person who creates a file on reading anything.
+type follower struct{ file string }
+
+func (f follower) Write(p []byte) (int, error) { return len(p), os.WriteFile(f.file, p, 0o600) }
+
+func TestLoginCanWaitForAPersonWhoReadsItsMessage(t *testing.T) {
+	h := newLocalHost(t)
+	h.standIn("ssh", `printf 'Open the link\033[2J' >&2; until [ -s "${0%/*}/opened" ]; do sleep 0.01; done; PATH=${0%/*}:$PATH; exec "$2"`)
+	h.screen = follower{h.path("opened")}
+	must(h.SSH.open(t.Context(), "host")).close()
+	if got := string(must(os.ReadFile(h.path("opened")))); !strings.HasPrefix(got, "Open the link") || strings.Contains(got, "\x1b") {
+		t.Errorf("the person reads %q", got)
 	}
 }
 

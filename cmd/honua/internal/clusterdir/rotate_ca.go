@@ -36,9 +36,7 @@ func (d *Dir) BeginCARotation(now time.Time) (created bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	// The names differ, because some TLS libraries try only the first trusted CA with a certificate's issuer name.
-	name, _, _ := strings.Cut(current.Subject.CommonName, " of ")
-	pair, err := tlsfiles.NewAuthority(name+" of "+now.UTC().Format(time.RFC3339), now, 10*year)
+	pair, err := tlsfiles.NewAuthority(tlsfiles.SuccessorName(current, now), now, 10*year)
 	if err != nil {
 		return false, err
 	}

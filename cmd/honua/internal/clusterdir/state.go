@@ -84,9 +84,14 @@ func (d *Dir) Joined(node string) bool {
 
 // RecordSent records that a node may receive an archive. Call it first, so that an interruption loses nothing.
 func (d *Dir) RecordSent(archive *nodearchive.Archive) error {
-	return d.updateNodeState(archive.Node.Name, func(node *nodeState) {
-		if !slices.Contains(node.Revisions, archive.Revision()) {
-			node.Revisions = append(node.Revisions, archive.Revision())
+	return d.RecordRevision(archive.Node.Name, archive.Revision())
+}
+
+// RecordRevision is RecordSent for a node that receives only a part of an archive.
+func (d *Dir) RecordRevision(name, revision string) error {
+	return d.updateNodeState(name, func(node *nodeState) {
+		if !slices.Contains(node.Revisions, revision) {
+			node.Revisions = append(node.Revisions, revision)
 		}
 	})
 }

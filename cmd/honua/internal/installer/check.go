@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/support/doctor"
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
@@ -61,8 +60,7 @@ func (in *installer) check(ctx context.Context) error {
 	}
 	in.hasBucket = next.Backup.S3.Bucket != "" || (in.installed != nil && in.installed.Backup.S3.Bucket != "")
 	if in.installed != nil {
-		in.checkNewGitFiles(ctx, staged)
-		return nil
+		return in.checkRepository(ctx, staged, next)
 	}
 	return in.checkFirstFetch(ctx, staged)
 }
@@ -123,59 +121,6 @@ func (in *installer) mayDoWithoutBucket(ctx context.Context, next *config.Config
 // createsServingCluster reports whether a first installation creates a cluster that does not wait for a restore.
 func (in *installer) createsServingCluster() bool {
 	return (in.NewCluster || in.archive.Node.BootstrapExpect > 1) && !in.Paused
-}
-
-// checkFirstFetch insists on Git only for a new cluster that is not paused, which has nothing to serve without it.
-func (in *installer) checkFirstFetch(ctx context.Context, staged view) error {
-	messages, err := in.gitCheck(ctx, staged)
-	if err != nil && in.createsServingCluster() {
-		return fmt.Errorf("%s is not installed, because it cannot read the repository:\n%s\n%s", in.archive.Node.Name, messages, checkRemedy)
-	}
-	in.say("%s", messages)
-	if err != nil {
-		in.warn("%s cannot read the repository. It can serve and vote, but cannot fetch new commits.", in.archive.Node.Name)
-	}
-	return nil
-}
-
-// checkNewGitFiles takes the Git credentials out of the change if only the machine's own work. That happens if somebody
-// rotated a key on the nodes, and left the revoked one in the cluster directory.
-func (in *installer) checkNewGitFiles(ctx context.Context, staged view) {
-	replacesGitFile := func(f file) bool {
-		isThis := func(name string) bool { return in.layout.File(name) == f.Path }
-		return slices.ContainsFunc(nodearchive.GitFiles(), isThis) && exists(f.Path)
-	}
-	if !slices.ContainsFunc(in.change, replacesGitFile) || in.readsGit(ctx, staged) {
-		return
-	}
-	in.warn("the repository cannot be read with the new credentials. Check those in the cluster directory.")
-	if !in.readsGit(ctx, view{settings: in.layout.Settings(), environ: in.environ}) {
-		return
-	}
-	for _, f := range in.change {
-		if replacesGitFile(f) {
-			in.warn("Kept %s, which works.", f.Path)
-		}
-	}
-	in.change = slices.DeleteFunc(in.change, replacesGitFile)
-}
-
-func (in *installer) readsGit(ctx context.Context, files view) bool {
-	// For a node with state, the check succeeds even without Git, so it gets an empty data directory.
-	empty := in.layout.Var(".git-check")
-	defer os.RemoveAll(empty) //nolint:errcheck // it has no content
-	files.environ = append(slices.Clone(files.environ), "Cluster__DataDirectory="+empty)
-	_, err := in.gitCheck(ctx, files)
-	return err == nil
-}
-
-// gitCheck runs `honua config check --git` without the bucket, whose failure would look like one of Git.
-func (in *installer) gitCheck(ctx context.Context, files view) (messages string, err error) {
-	if in.hasBucket { // else the binary may be of a release that refuses the variable
-		files.environ = append(slices.Clone(files.environ), "Backup__S3__Bucket=")
-	}
-	_, messages, err = in.configCheck(ctx, files, "--git")
-	return messages, err
 }
 
 // configCheck runs `honua config check` with the next binary, and the unit's user and variables.

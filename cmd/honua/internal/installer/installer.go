@@ -64,6 +64,8 @@ type installer struct {
 	shared []byte
 	// restart is set if the change ends with a new process.
 	restart bool
+	// rolesOnly is as in Request.
+	rolesOnly bool
 
 	// change has the files to replace, in order, and newBinary is set if UploadedBinary replaces the binary.
 	change    []file

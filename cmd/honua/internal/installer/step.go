@@ -60,6 +60,8 @@ type Request struct {
 	Unit    bool `json:"unit,omitempty"`
 	Reload  bool `json:"reload,omitempty"`
 	Restart bool `json:"restart,omitempty"`
+	// RolesOnly takes nothing from the archive but the roles of identities, groups and workloads.
+	RolesOnly bool `json:"rolesOnly,omitempty"`
 	// These are as in Options.
 	NewCluster    bool `json:"newCluster,omitempty"`
 	Paused        bool `json:"paused,omitempty"`
@@ -126,6 +128,7 @@ func (in *installer) perform(ctx context.Context, request Request) Response {
 
 func (in *installer) checkStep(ctx context.Context, request Request) error {
 	in.restart = request.Restart
+	in.rolesOnly = request.RolesOnly
 	in.newBinary = request.Binary
 	if request.Unit {
 		in.putUnit()
@@ -193,7 +196,9 @@ func (in *installer) activate(ctx context.Context, request Request) error {
 	if err := in.startService(ctx, verb); err != nil {
 		return err
 	}
-	in.recordLoadedSettings(ctx)
+	if !request.RolesOnly { // else the file may have other keys that the process lacks
+		in.recordLoadedSettings(ctx)
+	}
 	return nil
 }
 

@@ -22,12 +22,14 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 )
 
-// checkingBinary stands in for honua config check. It refuses settings and variables that name a missing .pem file.
+// checkingBinary stands in for honua config check. It refuses settings and variables that name a missing .pem file. With
+// --git, it also refuses those with the word misspelt.
 const checkingBinary = `#!/bin/sh
 for settings; do :; done
 for file in $({ cat "$settings"; env; } | grep -o '/[^"=]*\.pem'); do
   [ -e "$file" ] || { echo "{\"problems\": [{\"message\": \"$file is missing\"}]}"; exit 1; }
 done
+if [ "$3" = --git ] && { cat "$settings"; env; } | grep -q misspelt; then echo "no such repository" >&2; exit 1; fi
 echo '{"valid": true, "warnings": [{"message": "use a larger disk"}]}'
 `
 
@@ -146,6 +148,9 @@ func TestRefusedChangeReplacesNothing(t *testing.T) {
 		"honua/files/db.pem is missing": func(h *fakeHost) {
 			h.archive.Files[nodearchive.Environment] = []byte("DB_CA=" + h.layout.Etc("files/db.pem"))
 		},
+		"could not read the repository afterwards": func(h *fakeHost) { h.setSettings(`, "GitOps:Watcher:Branch": "misspelt"`) },
+		"could not read the repository":            func(h *fakeHost) { h.setSettings(`, "GitOps:Credentials:Password": "misspelt"`) },
+		"no such repository":                       func(h *fakeHost) { h.archive.Files[nodearchive.Environment] = []byte("GIT_PASSWORD=misspelt") },
 		"address already in use": func(h *fakeHost) {
 			h.setSettings(fmt.Sprintf(`, "Api": {"MetricsAddress": "127.0.0.1:%d"}`, busyPort(h.t)))
 		},
@@ -249,7 +254,7 @@ func TestFailedWritePutsBackTheEarlierOnes(t *testing.T) {
 	}
 }
 
-func TestExtraFilesFollowTheDirectoryUnlessItHasNone(t *testing.T) {
+func TestExtraFilesFollowTheDirectory(t *testing.T) {
 	h := newRunningHost(t)
 	expect := func(want string) {
 		t.Helper()
@@ -267,7 +272,38 @@ func TestExtraFilesFollowTheDirectoryUnlessItHasNone(t *testing.T) {
 	expect("A=1bown")
 	delete(h.archive.Files, "files/b")
 	delete(h.archive.Files, nodearchive.Environment)
-	expect("A=1bown")
+	expect("own")
+}
+
+func TestDeletedGitFileLeavesTheHostAndItsSettings(t *testing.T) {
+	h := newRunningHost(t)
+	h.archive.Files[nodearchive.GitPassword] = []byte("a secret")
+	for _, installed := range []bool{true, false} {
+		h.succeeds(Request{Operation: Apply, Restart: true})
+		named := strings.Contains(h.read("etc/honua/appsettings.Production.json"), "git-password")
+		if named != installed || exists(h.layout.Etc("git/git-password")) != installed {
+			t.Errorf("the directory has the file: %t; the settings name it: %t", installed, named)
+		}
+		delete(h.archive.Files, nodearchive.GitPassword)
+	}
+}
+
+// I34. The directory also has changes that need a restart.
+func TestRolesAreInstalledAloneAndCanBeTakenBack(t *testing.T) {
+	h := newRunningHost(t)
+	h.archive.Files[nodearchive.Environment] = []byte("A=1")
+	h.setSettings(`, "Backup": {"Keep": 3}, "Auth": {"AdminToken": "a-secret-of-twenty-letters"}, "auth:identities:eve": {"Roles": []}`)
+	h.succeeds(Request{Operation: Apply, Reload: true, RolesOnly: true})
+	settings := h.read("etc/honua/appsettings.Production.json")
+	hasOthers := strings.Contains(settings, "Keep") || strings.Contains(settings, "AdminToken") || h.read("etc/honua/honua.env") != ""
+	if !strings.Contains(settings, "eve") || hasOthers || h.starts != 1 {
+		t.Errorf("after %d starts, the settings are %s", h.starts, settings)
+	}
+	h.setSettings("")
+	h.succeeds(Request{Operation: Apply, Restart: true})
+	if settings := h.read("etc/honua/appsettings.Production.json"); strings.Contains(settings, "identities") {
+		t.Errorf("the role outlives the directory's: %s", settings)
+	}
 }
 
 func TestServeRefusesWhatALaterReleaseAsks(t *testing.T) {

@@ -34,6 +34,9 @@ func (in *installer) prepareUpdate(ctx context.Context) error {
 	if err := in.checkSameNode(offered, files, named); err != nil {
 		return err
 	}
+	if in.rolesOnly {
+		return in.prepareRoles()
+	}
 	in.say("%s is already installed: its binary is unchanged.", settings.Cluster.NodeID)
 
 	// A certificate with which the node could not restart is replaced whatever its age.

@@ -33,15 +33,14 @@ func (in *installer) prepareFiles(ctx context.Context) error {
 		in.say("Warning: the archive is for a %s, but this node stays a %s. To change that, set Cluster.Voter in %s, and restart it.",
 			in.archive.Node.Role(), installed.Node.Role(), in.layout.Settings())
 	}
+	for _, name := range in.archive.Deletes(installed) {
+		in.delete(name)
+	}
 	if err := in.warnOfIgnoredKeys(next); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(in.archive.Digests())) {
 		in.replace(name, in.layout.File(name))
-	}
-	for _, name := range in.archive.Deletes(installed) {
-		in.change = append(in.change, file{Path: in.layout.File(name), Absent: true, Access: accessOf(name)})
-		in.sayAfterwards("Deleted %s.", in.layout.File(name))
 	}
 	if len(changed) > 0 {
 		in.put(in.layout.Settings()+".previous", installed.Settings, groupFile)
@@ -53,6 +52,35 @@ func (in *installer) prepareFiles(ctx context.Context) error {
 	}
 	in.replace(nodearchive.GossipKey, in.layout.File(nodearchive.GossipKey))
 	in.replace(nodearchive.Key, in.installed.Cluster.TLS.KeyFile) // last, so that its certificate follows at once
+	return nil
+}
+
+// delete adds the deletion of a file to the change. The file of the variables is emptied, because the unit names it.
+func (in *installer) delete(name string) {
+	path := in.layout.File(name)
+	if name == nodearchive.Environment {
+		in.environ = nil
+		in.put(path, nil, accessOf(name))
+		in.sayAfterwards("Emptied %s. Restart the node to apply that.", path)
+		return
+	}
+	in.change = append(in.change, file{Path: path, Absent: true, Access: accessOf(name)})
+	in.sayAfterwards("Deleted %s.", path)
+}
+
+// prepareRoles collects the files with which an installed node gets the archive's roles, and nothing else.
+func (in *installer) prepareRoles() error {
+	installed, err := in.readInstalled()
+	if err != nil {
+		return err
+	}
+	next, err := in.archive.UpdateRoles(in.layout, installed)
+	if err != nil {
+		return err
+	}
+	in.environ = in.installedEnviron
+	in.put(in.layout.Settings(), next.Settings, groupFile)
+	in.put(in.layout.ReceivedSettings(), next.Shared, groupFile)
 	return nil
 }
 

@@ -40,22 +40,21 @@ func Digest(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(cont
 func (a *Archive) Digests() map[string]string {
 	digests := map[string]string{}
 	for name, content := range a.Files {
-		if IsExtra(name) || slices.Contains(GitFiles(), name) {
+		if isOptional(name) {
 			digests[name] = Digest(content)
 		}
 	}
 	return digests
 }
 
-// Deletes returns the files that a node has received in ExtraFolder, and that the archive no longer has there. An archive
-// without that folder deletes nothing.
+// Deletes returns the Git files and extra files that a node has received, and that the archive no longer has. Files that
+// somebody has put on the host by other means stay.
 func (a *Archive) Deletes(installed Installed) []string {
-	if !slices.ContainsFunc(slices.Collect(maps.Keys(a.Files)), inExtraFolder) {
-		return nil
-	}
-	kept := func(name string) bool { return !inExtraFolder(name) || a.Files[name] != nil }
+	kept := func(name string) bool { return a.Files[name] != nil || !isOptional(name) }
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(installed.Digests)), kept)
 }
+
+func isOptional(name string) bool { return IsExtra(name) || slices.Contains(GitFiles(), name) }
 
 // ParseEnvironment returns the NAME=value lines of Environment, without quotes around values. It does not interpret
 // escapes or continued lines. The error names the first line that is no assignment, and never quotes it.

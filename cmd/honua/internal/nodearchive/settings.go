@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"path"
 	"slices"
@@ -114,22 +115,27 @@ func (a *Archive) encode(settings Section) ([]byte, error) {
 	return append(content, '\n'), nil
 }
 
-func (a *Archive) defaults(layout Layout) Section {
+// gitCredentials returns the keys of GitOps.Credentials that refer to the Git files among some files.
+func gitCredentials(layout Layout, files []string) Section {
 	credentials := Section{}
 	for name, key := range map[string]string{DeployKey: "SshKeyFile", KnownHosts: "SshKnownHostsFile", GitCA: "CaFile"} {
-		if a.Files[name] != nil {
+		if slices.Contains(files, name) {
 			credentials[key] = layout.File(name)
 		}
 	}
-	if a.Files[GitPassword] != nil {
+	if slices.Contains(files, GitPassword) {
 		credentials["Password"] = "${file:" + layout.File(GitPassword) + "}"
 	}
+	return credentials
+}
+
+func (a *Archive) defaults(layout Layout) Section {
 	settings := Section{
 		"GitOps": Section{
 			"RepositoryPath":    layout.Var("gitops-repo"),
 			"StateDirectory":    layout.Var("deployments"),
 			"ApprovalDirectory": layout.Var("approvals"),
-			"Credentials":       credentials,
+			"Credentials":       gitCredentials(layout, slices.Collect(maps.Keys(a.Digests()))),
 		},
 		"Registry": Section{"DataDirectory": layout.Var("data")},
 		"Serilog":  Section{"MinimumLevel": Section{"Default": "Information"}},

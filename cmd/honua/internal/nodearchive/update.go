@@ -71,7 +71,7 @@ func (i Installed) Has(revision string) bool {
 
 // Revision identifies the settings, addresses, Git files and extra files that the archive gives its node.
 func (a *Archive) Revision() string {
-	return settingsRevision(a.Node, a.Files[SharedSettings]) + filesRevision(pinned.Current, a.Digests())
+	return Installed{Node: a.Node, Shared: a.Files[SharedSettings], Digests: a.Digests()}.Revision()
 }
 
 const revisionDigits = 24
@@ -123,6 +123,7 @@ func (a *Archive) UpdateSettings(layout Layout, installed Installed) (content []
 	remove(shared, a.identity(layout))
 
 	remove(local, previous)
+	removeCredentials(local, gitCredentials(layout, a.Deletes(installed)))
 	if reflect.DeepEqual(local["Ui"], installed.Node.defaultConsole()) {
 		delete(local, "Ui") // encode adds it again if it is still needed
 	}
@@ -146,6 +147,23 @@ func (a *Archive) UpdateSettings(layout Layout, installed Installed) (content []
 	before, beforeErr := config.ReadKeys(layout.Settings(), installed.Settings)
 	after, afterErr := config.ReadKeys(layout.Settings(), content)
 	return content, before.Changes(after), errors.Join(beforeErr, afterErr)
+}
+
+// removeCredentials deletes the keys of GitOps.Credentials that have these values.
+func removeCredentials(settings, values Section) {
+	gitOps, _ := settings[spelling(settings, "GitOps")].(Section)
+	credentials, _ := gitOps[spelling(gitOps, "Credentials")].(Section)
+	for key, value := range values {
+		if key = spelling(credentials, key); credentials[key] == value {
+			delete(credentials, key)
+		}
+	}
+}
+
+// SameRepository reports whether two settings follow the same branches of the same repository.
+func SameRepository(a, b *config.Config) bool {
+	sameBranches := slices.Equal(a.GitOps.EnvironmentList(), b.GitOps.EnvironmentList())
+	return sameBranches && a.GitOps.RepositoryURL == b.GitOps.RepositoryURL && a.GitOps.Directory == b.GitOps.Directory
 }
 
 // remove deletes the keys that another section has, and the sections that this leaves empty.

@@ -89,7 +89,7 @@ func (a *clusterApply) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	ssh, err := clusterapply.NewSSH(a.ssh)
+	ssh, err := clusterapply.NewSSH(a.ssh, a.session.Err)
 	if err != nil {
 		return err
 	}
