@@ -87,16 +87,15 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 		return nil, err
 	}
 	config := parsed.Config
+	where := serverAddress(config, spec.Template)
+	login := newLogin(spec, d.config.Logger, where)
 	var hosts hostOrder
 	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
-		if spec.Secrets != nil {
-			refreshLogin(c, spec)
-		}
+		login.apply(c)
 		hosts.apply(&c.Config)
 		addPacing(&c.Config)
 		return nil
 	}
-	where := serverAddress(config, spec.Template)
 	schemas := searchPath(config)
 	params := config.ConnConfig.RuntimeParams
 	limits := timeouts{statement: params["statement_timeout"], lock: params["lock_timeout"]}
@@ -110,6 +109,7 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 	s.config.AcquireTimeout += failoverTimeout(ctx, &config.ConnConfig.Config)
 	s.tables.schemas = schemas
 	s.timeouts = limits
+	s.stopFollowing = login.follow(ctx, pool)
 	if shared {
 		s.share(ctx)
 	}
@@ -126,22 +126,4 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 func (s *source) warn(ctx context.Context, message string) {
 	s.config.Logger.WarnContext(ctx, "a setting of a data source is ignored", "place", s.where, "problem", message)
 	s.warnings = append(s.warnings, geo.Finding{Field: "datasource", Code: geo.CodeConnectionString, Warning: true, Message: message})
-}
-
-// refreshLogin gives a new connection the present user, password and certificates, together with the servers that they are
-// meant for. If these cannot be read, as while a file is replaced, the connection tries those that opened the source.
-func refreshLogin(c *pgx.ConnConfig, spec registry.Spec) {
-	text, err := spec.Secrets.Expand(spec.Template)
-	if err != nil {
-		return
-	}
-	config, err := parseConnection(text)
-	if err != nil {
-		return
-	}
-	// The whole configuration is replaced, because pgx ties a client certificate to it. Only the session's settings stay,
-	// which open has adapted to the server.
-	settings := c.RuntimeParams
-	c.Config = config.ConnConfig.Config
-	c.RuntimeParams = settings
 }

@@ -30,6 +30,7 @@ type server struct {
 	answer   func(sql, values string) reply
 	refuses  string   // a code with which new sessions are refused
 	deaf     bool     // new sessions get no answer
+	logins   []string // the users of all sessions that were begun or refused
 	hidden   bool     // the table does not exist
 	executed []string // statements about the rows of the table
 }
@@ -176,12 +177,14 @@ func (s *server) serve(conn net.Conn) {
 // greet begins a session, or refuses it.
 func (s *server) greet(b *pgproto3.Backend) bool {
 	message, err := b.ReceiveStartupMessage()
-	if _, starts := message.(*pgproto3.StartupMessage); err != nil || !starts {
+	startup, starts := message.(*pgproto3.StartupMessage)
+	if err != nil || !starts {
 		return false
 	}
 	var refuses string
 	var deaf bool
 	s.change(func() {
+		s.logins = append(s.logins, startup.Parameters["user"])
 		refuses = s.refuses
 		deaf = s.deaf
 	})

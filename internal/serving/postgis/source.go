@@ -37,6 +37,9 @@ type source struct {
 	// stateRefusedUntil is when a server that refused to tell its state is asked again; nil if it never refused.
 	stateRefusedUntil atomic.Pointer[time.Time]
 
+	// stopFollowing ends login.follow.
+	stopFollowing func()
+
 	timeouts timeouts
 	shared   atomic.Bool // a pooler shares the server's sessions with other clients
 }
@@ -366,6 +369,7 @@ func (s *source) Version(context.Context) (string, error) { return "", nil }
 
 // Close closes the connections.
 func (s *source) Close() error {
+	s.stopFollowing()
 	s.pools.close(s.pool)
 	return nil
 }

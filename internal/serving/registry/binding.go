@@ -139,7 +139,7 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 	if err := b.registry.checkSecretFiles(b.spec.ConnectionString); err != nil {
 		return nil, err
 	}
-	expanded, err := b.registry.expander.expand(b.spec.ConnectionString)
+	expanded, err := b.registry.expander.expand(b.spec.Type, b.spec.ConnectionString)
 	if err != nil {
 		return nil, fmt.Errorf("data source %q: %w", b.spec.ID, err)
 	}

@@ -11,7 +11,9 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
+	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 	"github.com/honua-io/honua-gitops/internal/syntax/placeholder"
 )
 
@@ -35,13 +37,18 @@ type expansion struct {
 // secret is an expanded value, with the placeholder that is shown instead.
 type secret struct{ value, placeholder string }
 
-// expand replaces each ${NAME} and ${file:PATH}. Placeholders within their values are not expanded.
-func (e expander) expand(text string) (expansion, error) {
+// expand replaces each ${NAME} and ${file:PATH} in the connection string of a type of data source. Placeholders within their
+// values are not expanded.
+func (e expander) expand(sourceType, text string) (expansion, error) {
 	if placeholder.Unclosed(text) {
 		return expansion{}, fmt.Errorf("%w: a ${ is not closed by }", ErrConnectionString)
 	}
+	substitute := placeholder.Expand
+	if sourceType == model.TypePostgreSQL {
+		substitute = connstring.Expand
+	}
 	var secrets []secret
-	expanded, err := placeholder.Expand(text, func(name string) (string, error) {
+	expanded, err := substitute(text, func(name string) (string, error) {
 		value, err := e.resolve(name)
 		secrets = append(secrets, secret{value: value, placeholder: "${" + name + "}"})
 		return value, err
@@ -52,9 +59,9 @@ func (e expander) expand(text string) (expansion, error) {
 	return expansion{value: expanded, secrets: secrets}, nil
 }
 
-// Expand implements Secrets.
+// Expand implements Secrets, which only PostgreSQL needs.
 func (e expander) Expand(template string) (string, error) {
-	expanded, err := e.expand(template)
+	expanded, err := e.expand(model.TypePostgreSQL, template)
 	return expanded.value, err
 }
 

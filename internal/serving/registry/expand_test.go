@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func testExpander(values map[string]string) expander {
@@ -45,7 +46,7 @@ func TestExpand(t *testing.T) {
 		{in: "${1A}", err: "neither"},
 		{in: "${file:" + path + ".gone}", err: "does not exist"},
 	} {
-		got, err := e.expand(test.in)
+		got, err := e.expand(model.TypeSQLite, test.in)
 		if test.err != "" {
 			if !errors.Is(err, ErrConnectionString) || !strings.Contains(err.Error(), test.err) {
 				t.Errorf("expand(%q) = %v, want %q", test.in, err, test.err)
@@ -61,22 +62,22 @@ func TestExpand(t *testing.T) {
 func TestExpandBoundsFiles(t *testing.T) {
 	e := testExpander(nil)
 	e.readFile = func(string) ([]byte, error) { return make([]byte, maxSecretBytes+1), nil }
-	if _, err := e.expand("${file:/x}"); err == nil {
+	if _, err := e.expand(model.TypeSQLite, "${file:/x}"); err == nil {
 		t.Error("a huge file was used")
 	}
 	e.readFile = func(string) ([]byte, error) { return []byte("top secret"), errors.New("half read: top secret") }
-	if _, err := e.expand("${file:/x}"); err == nil || strings.Contains(err.Error(), "top secret") {
+	if _, err := e.expand(model.TypeSQLite, "${file:/x}"); err == nil || strings.Contains(err.Error(), "top secret") {
 		t.Errorf("err = %v", err)
 	}
 	e.readFile = func(string) ([]byte, error) { return nil, &fs.PathError{Op: "open", Path: "/x", Err: fs.ErrPermission} }
-	if _, err := e.expand("${file:/x}"); err == nil || !strings.Contains(err.Error(), "permission denied") {
+	if _, err := e.expand(model.TypeSQLite, "${file:/x}"); err == nil || !strings.Contains(err.Error(), "permission denied") {
 		t.Errorf("err = %v", err)
 	}
 }
 
 func TestRedact(t *testing.T) {
 	const password = `p@ss/w"ord ä`
-	x, err := testExpander(map[string]string{"PW": password, "EMPTY": ""}).expand("${PW}${EMPTY}")
+	x, err := testExpander(map[string]string{"PW": password, "EMPTY": ""}).expand(model.TypeSQLite, "${PW}${EMPTY}")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +102,7 @@ func FuzzExpand(f *testing.F) {
 	e := testExpander(map[string]string{"A": value})
 	e.readFile = func(string) ([]byte, error) { return nil, fs.ErrNotExist }
 	f.Fuzz(func(t *testing.T, text string) {
-		x, err := e.expand(text)
+		x, err := e.expand(model.TypeSQLite, text)
 		if err != nil {
 			if !errors.Is(err, ErrConnectionString) {
 				t.Fatalf("err = %v", err)
@@ -139,7 +140,7 @@ func TestConfigValidate(t *testing.T) {
 
 // An empty value is no secret. Without secrets, errors stay as they are.
 func TestRedactsOnlySecrets(t *testing.T) {
-	x, err := testExpander(map[string]string{"EMPTY": ""}).expand("Host=db;Password=${EMPTY}")
+	x, err := testExpander(map[string]string{"EMPTY": ""}).expand(model.TypeSQLite, "Host=db;Password=${EMPTY}")
 	if err != nil {
 		t.Fatal(err)
 	}

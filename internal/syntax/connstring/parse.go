@@ -1,5 +1,5 @@
 // Package connstring reads PostgreSQL connection strings in three syntaxes: URLs, Npgsql's keywords (Host=db;Database=gis)
-// and psql's (host=db dbname=gis). It neither expands placeholders nor connects.
+// and psql's (host=db dbname=gis). It does not connect.
 //
 // Its errors show nothing of a string except known keywords, because any other part may belong to a password.
 //

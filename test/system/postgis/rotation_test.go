@@ -51,7 +51,7 @@ func TestPasswordRotates(t *testing.T) {
 	}
 	d.run(disconnect)
 	s.expect("/items", "Aosta")
-	for _, secret := range []string{"second", "third"} {
+	for _, secret := range []string{"second", "Kq7;v@T/2#(x%W9]"} {
 		write("current", secret)
 		d.run("ALTER ROLE " + reader + " PASSWORD '" + secret + "'")
 		d.run(disconnect)
