@@ -50,6 +50,7 @@ func Emergency(t testing.TB, c Case, times Times) {
 		s.Inject(s.Leader())
 	}
 	s.AwaitOperator()
+	s.useNewToken()
 
 	// The command may exit before or after the nodes switch, so the two are timed separately.
 	var command harness.Result
@@ -109,6 +110,19 @@ func (s *Site) injectDuringStaging(v version) {
 	}
 }
 
+// useNewToken gives the operator a token that is newer than the faults, so that a sick node may not know it.
+func (s *Site) useNewToken() {
+	var made struct{ Token string }
+	s.await("a new token", func() error {
+		r := s.run(s.Sound, "token", "create", "--identity", "on-call", "--role", "admin", "-o", "json")
+		if r.Code != 0 {
+			return fmt.Errorf("honua token create exited with %d:\n%s", r.Code, r.Err)
+		}
+		return json.Unmarshal([]byte(r.Out), &made)
+	})
+	s.operator = harness.Credentials{Token: made.Token}
+}
+
 // approveHead approves the deployment of the last commit, whose layer the rollback has put on hold.
 func (s *Site) approveHead() error {
 	commits := s.Repo.Commits()
@@ -147,7 +161,7 @@ func (s *Site) run(via []*harness.Node, args ...string) harness.Result {
 	for _, n := range via {
 		addresses = append(addresses, n.GRPC)
 	}
-	return s.CLI(append(args, "--address", strings.Join(addresses, ","))...)
+	return s.As(s.operator, append(args, "--address", strings.Join(addresses, ","))...)
 }
 
 // await returns how long it took until a check passed. It fails the scenario as soon as a process exits. Its deadline

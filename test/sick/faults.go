@@ -37,6 +37,8 @@ const (
 	needsDatabase
 	// needsDNS makes the nodes advertise DNS names.
 	needsDNS
+	// needsSmallDisk gives each node a file system of its own.
+	needsSmallDisk
 )
 
 // fault is one row of the table.
@@ -79,6 +81,8 @@ func faults() []fault {
 		{"starved", starve, Slow | Etcd},
 		{"no-descriptors", exhaust(unix.RLIMIT_NOFILE), unresponsive | Etcd},
 		{"no-writes", exhaust(unix.RLIMIT_FSIZE), Etcd},
+		{"full-disk", fillDisk, needsSmallDisk},
+		{"no-inodes", useUpInodes, needsSmallDisk},
 		{"database-refused", loseDatabase(cell.Packets{Port: databasePort, Reset: true}), needsDatabase},
 		{"database-silent", loseDatabase(cell.Packets{Port: databasePort}), needsDatabase},
 		{"dead-name-server", loseNameServers(1), needsDNS | keepsUp},

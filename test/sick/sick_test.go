@@ -15,7 +15,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	Init(map[string]Scenario{"emergency": Emergency, "lost-quorum": lostQuorum})
+	Init(map[string]Scenario{"emergency": Emergency, "maintenance": Maintenance, "lost-quorum": lostQuorum})
 	os.Exit(harness.Main(m))
 }
 

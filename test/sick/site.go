@@ -32,6 +32,8 @@ type Site struct {
 	nameServers []int
 	// database is a connection string, or empty if the case needs none.
 	database string
+	// operator has the credentials of the operator's commands.
+	operator harness.Credentials
 
 	// firstLeader led when the faults began.
 	firstLeader *harness.Node
@@ -73,6 +75,10 @@ func NewSite(t testing.TB, c Case, substitute func(*Site, *harness.Node) *exec.C
 		s.startDatabase()
 	}
 	s.Cluster = harness.Start(t, options)
+	s.operator = s.Admin()
+	if c.Has(needsSmallDisk) {
+		s.mountDisks()
+	}
 	if c.Has(needsDNS) {
 		s.startNameServers()
 	}
