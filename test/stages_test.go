@@ -157,6 +157,25 @@ func TestWorkflowRunsEachStageOfCIOnce(t *testing.T) {
 	}
 }
 
+// A workflow that is left behind stops working when GitHub retires the runtime of its actions.
+func TestWorkflowsUseOneVersionOfEachAction(t *testing.T) {
+	files, err := filepath.Glob("../.github/workflows/*.yml")
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
+	}
+	uses := regexp.MustCompile(`uses: (\S+)@(\S+)`)
+	versions := map[string]string{}
+	for _, file := range files {
+		for _, match := range uses.FindAllStringSubmatch(source(t, file), -1) {
+			action := match[1]
+			if other, seen := versions[action]; seen && other != match[2] {
+				t.Errorf("%s has %s@%s, and another step has %s", file, action, match[2], other)
+			}
+			versions[action] = match[2]
+		}
+	}
+}
+
 func TestRunsContinueAfterAFailure(t *testing.T) {
 	for run, want := range map[string]int{"short": 2, "race": 2, "long": 2} {
 		if calls := goTestCalls(t, run); len(calls) != want {

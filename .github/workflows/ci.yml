@@ -39,7 +39,7 @@ jobs:
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory '*'
       # A cache cannot be changed, so each commit saves its own, and starts from the newest one with the same modules.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: /cache
           key: ${{ matrix.name }}-${{ hashFiles('**/go.sum') }}-${{ github.sha }}

@@ -29,7 +29,7 @@ jobs:
       - run: make ${{ matrix.target }}
       - name: Keep the folders of failed chaos rounds
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.target }}
           path: |

@@ -78,7 +78,7 @@ func webHost(ssh string) string {
 		return "github.com"
 	case "altssh.gitlab.com":
 		return "gitlab.com"
-	case "altssh.bitbucket.org":
+	case "ssh.bitbucket.org", "altssh.bitbucket.org":
 		return "bitbucket.org"
 	}
 	return ssh

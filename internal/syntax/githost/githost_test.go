@@ -14,6 +14,7 @@ func TestCommitPage(t *testing.T) {
 		"https://bitbucket.org/org/gis.git":             "https://bitbucket.org/org/gis/commits/{commit}",
 		"https://dev.azure.com/org/project/_git/gis":    "https://dev.azure.com/org/project/_git/gis/commit/{commit}",
 		"git@ssh.dev.azure.com:v3/org/project/gis":      "https://dev.azure.com/org/project/_git/gis/commit/{commit}",
+		"git@ssh.bitbucket.org:org/gis.git":             "https://bitbucket.org/org/gis/commits/{commit}",
 		"ssh://git@ssh.github.com:443/org/gis.git":      "https://github.com/org/gis/commit/{commit}",
 		"ssh://git@altssh.gitlab.com:443/org/gis.git":   "https://gitlab.com/org/gis/-/commit/{commit}",
 		"file:///srv/gis.git":                           "",
