@@ -287,7 +287,7 @@ func (r *lossRun) discardSmallerSide(m *machine) {
 		return
 	}
 	r.must(m.onFiles(func() error { return second(Rejoin(m.cfg.DataDirectory, m.cfg.Logger)) }))
-	if !r.deploys || m.servedActivation().index == 0 || m.servedActivation().isIn(r.someLeader().node.Store().State()) {
+	if !r.profile.deploys || m.servedActivation().index == 0 || m.servedActivation().isIn(r.someLeader().node.Store().State()) {
 		r.begin(m)
 		return
 	}

@@ -103,6 +103,20 @@ func TestLeaderLossesReportLostDecisions(t *testing.T) {
 	})
 }
 
+// The few seeds of an ordinary run may never abandon a recovery either.
+func TestLeaderLossesSurviveAbandonedRecoveries(t *testing.T) {
+	runSeed := seed.Get(t)
+	faults := newFaultLog(t)
+	bubble(t, func(l *lab) {
+		p := profile{seed: runSeed, voters: 3, deploys: true, snapshotThreshold: 40, trailingLogs: 10, snapshotInterval: time.Second}
+		r := newLossRun(l, p, faults)
+		r.play(2, func() {
+			r.abandonRecovery(nil)
+			r.ready()
+		})
+	})
+}
+
 // logRepeatCommand logs the command that repeats a run. With -v, which shows the log of every run, it does so only after a
 // failure.
 func logRepeatCommand(t *testing.T) {

@@ -70,7 +70,7 @@ func TestReturningNodesJoinTheRecoveredCluster(t *testing.T) {
 
 // I3. A node is recovered, but the others return and go on before it is started. After a power cut, it starts first.
 func TestAbandonedRecoveryDoesNotReplaceLaterDecisions(t *testing.T) {
-	revocation := &pb.Payload{Command: &pb.Payload_RevokeToken{RevokeToken: &pb.RevokeTokenCommand{TokenId: "leaked"}}}
+	revocation := &pb.Payload{Command: &pb.Payload_EndSession{EndSession: &pb.EndSessionCommand{Id: "leaked"}}}
 	for _, decides := range []bool{true, false} {
 		bubble(t, func(l *lab) {
 			ms := l.recovered()

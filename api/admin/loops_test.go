@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/lib/wait"
+	testwait "github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func adminNamed(name string) Identity {
@@ -45,7 +45,7 @@ func TestWatchesAreLimitedForEachCallerAndForTheNode(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 	closeAll()
-	wait.Until(t, "the watches have ended", func() bool { return a.server.WatchStats().Open == 0 })
+	testwait.Until(t, "the watches have ended", func() bool { return a.server.WatchStats().Open == 0 })
 	if err := watch(t.Context(), "leaky"); err != nil {
 		t.Error(err)
 	}

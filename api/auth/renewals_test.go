@@ -89,6 +89,7 @@ func TestKeysThatVanish(t *testing.T) {
 		t.Fatal(err)
 	}
 	sessions := auth.NewSessions(auth.SessionsConfig{
+		Groups: func() map[string]auth.Grants { return nil },
 		SignIn: verifier.SignIn(authtest.ClientID, func() (string, error) { return authtest.ClientSecret, nil }), Now: o.now,
 		Ended: func(string) bool { return false }, Leader: func() (pb.SessionServiceClient, error) { return nil, nil }, //nolint:nilnil // this node leads
 		Keys: func() [][]byte {

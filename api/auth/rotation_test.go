@@ -16,6 +16,7 @@ func TestClientSecretRotates(t *testing.T) {
 	}
 	var secret string
 	sessions := auth.NewSessions(auth.SessionsConfig{
+		Groups: func() map[string]auth.Grants { return nil },
 		SignIn: verifier.SignIn(authtest.ClientID, func() (string, error) { return secret, nil }), Now: o.now,
 		Keys: func() [][]byte { return [][]byte{make([]byte, 32)} },
 	})

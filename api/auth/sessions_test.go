@@ -253,7 +253,8 @@ func TestSessionExpiresByExpiryTime(t *testing.T) {
 	o := newOffice(t, authtest.Products()["Keycloak"])
 	cookie := o.signIn(0)
 	slow := auth.NewSessions(auth.SessionsConfig{
-		Keys: func() [][]byte { return [][]byte{make([]byte, 32)} }, Ended: func(string) bool { return false },
+		Groups: func() map[string]auth.Grants { return nil },
+		Keys:   func() [][]byte { return [][]byte{make([]byte, 32)} }, Ended: func(string) bool { return false },
 		Now: func() time.Time { return o.now().AddDate(0, 0, -1) }, ExpiryTime: o.now,
 	})
 	if _, err := slow.Verify(t.Context(), cookie); err != nil {

@@ -88,7 +88,7 @@ func TestSecretsStayUntilASourceIsOpened(t *testing.T) {
 	if layers, left := look(); layers != 1 || len(left) > 0 {
 		t.Errorf("%d layers, left out %+v", layers, left)
 	}
-	if want := "Host=db.example.org;Database=gis;Username=gis;Password=the-password"; !slices.Equal(driver.opened, []string{want}) {
+	if want := "Host=db.example.org;Database=gis;Username=gis;Password='the-password'"; !slices.Equal(driver.opened, []string{want}) {
 		t.Errorf("opened %q", driver.opened)
 	}
 }

@@ -7,16 +7,15 @@ import (
 	"testing"
 )
 
-func TestArchiveDeletesOnlyExtraFilesThatAnEarlierOneInstalled(t *testing.T) {
+func TestArchiveDeletesTheFilesThatAnEarlierOneInstalled(t *testing.T) {
 	installed := Installed{Digests: map[string]string{
-		"files/a": "1", "files/b": "2", "files/c": "3", Environment: "4", GitCA: "5",
+		"files/a": "1", "files/b": "2", "files/c": "3", Environment: "4", GitCA: "5", "../not-ours": "6",
 	}}
 	for names, want := range map[string]string{
-		"files/a files/b files/c": "",
-		"files/b":                 "files/a files/c",
-		"files/new":               "files/a files/b files/c",
-		Environment:               "",
-		"":                        "",
+		"files/a files/b files/c git-ca.pem honua.env": "",
+		"files/b git-ca.pem honua.env":                 "files/a files/c",
+		"files/new honua.env":                          "files/a files/b files/c git-ca.pem",
+		"":                                             "files/a files/b files/c git-ca.pem honua.env",
 	} {
 		next := &Archive{Files: map[string][]byte{}}
 		for name := range strings.FieldsSeq(names) {

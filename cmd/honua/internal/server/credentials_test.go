@@ -125,7 +125,7 @@ func TestTokensOfAnotherClusterAreForgotten(t *testing.T) {
 	first := &pb.InitCluster{ClusterId: "c2", ClusterName: "honua", SettingsDigest: "d1", Settings: &pb.SettingsValue{
 		PollIntervalMs: 30_000, Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}},
 	}}
-	command, err := fsm.Encode(fsm.Header{}, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: first}})
+	command, err := fsm.Encode(fsm.Header{Term: 1, Proposer: "n1"}, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: first}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,8 +134,8 @@ func TestTokensOfAnotherClusterAreForgotten(t *testing.T) {
 	if c.State().Token(id) == nil {
 		t.Fatal("the file has no token")
 	}
-	if _, err := store.Apply(fsm.Entry{Index: 1, Term: 1, Data: command}); err != nil {
-		t.Fatal(err)
+	if result, err := store.Apply(fsm.Entry{Index: 1, Term: 1, Data: command}); err != nil || result.Err() != nil {
+		t.Fatal(err, result.Err())
 	}
 	if c.State().Token(id) != nil || c.upToDate() {
 		t.Error("the node honours a token of the lost cluster")

@@ -48,8 +48,10 @@ func TestReloadReplacesTheRoles(t *testing.T) {
 	broken := object{"Issuer": "https://ci.invalid", "Audience": "honua", "Claims": object{"repository": "a/c"}, "Roles": []string{"viewer"}}
 	broken["KeysFile"] = filepath.Join(t.TempDir(), "missing.json")
 	content, err := json.Marshal(object{
-		"GitOps": object{"RepositoryUrl": "file:///repository", "Watcher": object{"Environment": "development"}},
-		"Auth":   object{"Identities": object{"eve": object{"Roles": []string{}}}, "Workloads": object{"job": job, "broken": broken}},
+		"GitOps":  object{"RepositoryUrl": "file:///repository", "StateDirectory": "/state", "Watcher": object{"Environment": "development"}},
+		"Cluster": object{"DataDirectory": "/cluster", "BootstrapExpect": 1, "RaftAddress": "127.0.0.1:7701", "GossipAddress": "127.0.0.1:7702"},
+		"Api":     object{"GrpcAddress": "127.0.0.1:7700", "HttpAddress": "127.0.0.1:5000"},
+		"Auth":    object{"Identities": object{"eve": object{"Roles": []string{}}}, "Workloads": object{"job": job, "broken": broken}},
 	})
 	if err != nil {
 		t.Fatal(err)
