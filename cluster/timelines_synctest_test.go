@@ -76,11 +76,12 @@ func TestAbandonedRecoveryDoesNotReplaceLaterDecisions(t *testing.T) {
 			ms := l.recovered()
 			ms[1].start()
 			ms[2].start()
+			leader := l.awaitLeader()
 			command := poll("later")
 			if decides {
-				command.Payload = revocation
+				command = Command{Term: leader.node.Status().Term, Payload: revocation}
 			}
-			if _, err := l.awaitLeader().propose(5*time.Second, command); err != nil {
+			if _, err := leader.propose(5*time.Second, command); err != nil {
 				l.t.Fatal(err)
 			}
 			l.settle(ms[1:]...)

@@ -42,7 +42,7 @@ func onPort(t *testing.T, alter func(*Config)) string {
 func TestDefaultLimits(t *testing.T) {
 	want := Limits{
 		MaxMessageBytes: 4 << 20, MaxStreams: 1024, KeepaliveMin: 5 * time.Second, Handshake: 10 * time.Second,
-		Call: 2 * time.Minute, Idle: time.Hour, MaxHeaderBytes: 64 << 10,
+		Call: 2 * time.Minute, Idle: time.Hour, MaxHeaderBytes: 64 << 10, MaxWatches: 2000, MaxCallerWatches: 250,
 	}
 	if got := (Limits{}).withDefaults(); got != want {
 		t.Errorf("%+v, want %+v", got, want)
