@@ -68,45 +68,48 @@ func TestReturningNodesJoinTheRecoveredCluster(t *testing.T) {
 	})
 }
 
-// I3. A node is recovered, but the others return and go on before it is started. After a power cut, it starts first.
-func TestAbandonedRecoveryDoesNotReplaceLaterDecisions(t *testing.T) {
-	revocation := &pb.Payload{Command: &pb.Payload_EndSession{EndSession: &pb.EndSessionCommand{Id: "leaked"}}}
-	for _, decides := range []bool{true, false} {
-		bubble(t, func(l *lab) {
-			ms := l.recovered()
-			ms[1].start()
-			ms[2].start()
-			leader := l.awaitLeader()
-			command := poll("later")
-			if decides {
-				command = Command{Term: leader.node.Status().Term, Payload: revocation}
-			}
-			if _, err := leader.propose(5*time.Second, command); err != nil {
-				l.t.Fatal(err)
-			}
-			l.settle(ms[1:]...)
-			ms[1].kill()
-			ms[2].kill()
-			ms[0].start()
-			l.settle(ms[0])
-
-			ms[1].start()
-			if !decides {
-				l.eventually(30*time.Second, "it gives way", func() bool { return errors.Is(ms[1].ended(), errRecoveredWithout) })
-				_ = ms[1].stop()
-				return
-			}
-			l.eventually(30*time.Second, "the recovered node names the other timeline", func() bool {
-				warning := ms[0].node.splitBrainWarning.Load()
-				return warning != nil && strings.HasPrefix(*warning, "b is on another timeline")
-			})
-			ms[2].start()
-			l.eventually(time.Minute, "the recovered node yields", func() bool { return errors.Is(ms[0].node.checkAvailable(), errYielded) })
-			if err := errors.Join(ms[1].ended(), ms[2].ended()); err != nil {
-				l.t.Error(err)
-			}
-		})
+// abandonedRecovery recovers the first node, but the others return and commit a command before it is started. After a power
+// cut, it starts first, and then the second one.
+func (l *lab) abandonedRecovery(command func(term uint64) Command) [3]*machine {
+	ms := l.recovered()
+	ms[1].start()
+	ms[2].start()
+	leader := l.awaitLeader()
+	if _, err := leader.propose(5*time.Second, command(leader.node.Status().Term)); err != nil {
+		l.t.Fatal(err)
 	}
+	l.settle(ms[1:]...)
+	ms[1].kill()
+	ms[2].kill()
+	ms[0].start()
+	l.settle(ms[0])
+	ms[1].start()
+	return ms
+}
+
+// I3.
+func TestAbandonedRecoveryDoesNotReplaceLaterDecisions(t *testing.T) {
+	bubble(t, func(l *lab) {
+		revocation := &pb.Payload{Command: &pb.Payload_EndSession{EndSession: &pb.EndSessionCommand{Id: "leaked"}}}
+		ms := l.abandonedRecovery(func(term uint64) Command { return Command{Term: term, Payload: revocation} })
+		l.eventually(30*time.Second, "the recovered node names the other timeline", func() bool {
+			warning := ms[0].node.splitBrainWarning.Load()
+			return warning != nil && strings.HasPrefix(*warning, "b is on another timeline")
+		})
+		ms[2].start()
+		l.eventually(time.Minute, "the recovered node yields", func() bool { return errors.Is(ms[0].node.checkAvailable(), errYielded) })
+		if err := errors.Join(ms[1].ended(), ms[2].ended()); err != nil {
+			l.t.Error(err)
+		}
+	})
+}
+
+func TestAbandonedRecoveryReplacesLaterEntriesThatDecideNothing(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.abandonedRecovery(func(uint64) Command { return poll("later") })
+		l.eventually(30*time.Second, "it gives way", func() bool { return errors.Is(ms[1].ended(), errRecoveredWithout) })
+		_ = ms[1].stop()
+	})
 }
 
 // Read replicas that kept running during a recovery join the recovered cluster after a rolling restart.
