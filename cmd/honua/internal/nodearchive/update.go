@@ -154,7 +154,8 @@ func removeCredentials(settings, values Section) {
 	gitOps, _ := settings[spelling(settings, "GitOps")].(Section)
 	credentials, _ := gitOps[spelling(gitOps, "Credentials")].(Section)
 	for key, value := range values {
-		if key = spelling(credentials, key); credentials[key] == value {
+		key = spelling(credentials, key)
+		if credentials[key] == value {
 			delete(credentials, key)
 		}
 	}
