@@ -183,7 +183,8 @@ func TestDifferencesBetweenNodes(t *testing.T) {
 	core := &clusters{core: &core{ClusterTime: func() time.Time { return epoch }}}
 	for id, want := range map[string]string{
 		"n1": "", "n2": "its clock is 1h0m0s from that of the other voters: let all nodes follow NTP",
-		"n3": "its Auth.Identities is not that of n1, so that they let in different people: make the settings files equal, and reload or restart it; its clock is -3s from that of the other voters: let all nodes follow NTP",
+		"n3": "its Auth.Identities is not that of n1, so that they let in different people: make the settings files equal, and reload or restart it; " +
+			"its clock is -3s from that of the other voters: let all nodes follow NTP",
 		"n4": "its Auth.Identities and Auth.Oidc is not that of n1, so that they let in different people: make the settings files equal, and reload or restart it",
 		"n5": "", "n6": "",
 	} {

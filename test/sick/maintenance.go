@@ -26,7 +26,11 @@ func Maintenance(t testing.TB, c Case, _ Times) {
 	var allowed *harness.Node
 	s.await("a node that may stop", func() error {
 		for _, n := range slices.Concat(s.Sound, s.Others(s.Sound...)) {
-			if s.run(s.sickFirst(), "cluster", "ok-to-stop", n.ID).Code == 0 {
+			via := s.sickFirst()
+			if !slices.Contains(s.Sound, n) { // a node that lacks a leader refuses every stop, even its own
+				via = s.Sound
+			}
+			if s.run(via, "cluster", "ok-to-stop", n.ID).Code == 0 {
 				allowed = n
 				return nil
 			}
