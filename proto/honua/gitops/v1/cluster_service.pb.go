@@ -400,7 +400,7 @@ type Server struct {
 	Warnings []string `protobuf:"bytes,19,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// current, catching_up, short_of_disk, short_of_memory, cut_off or removed.
 	Condition string `protobuf:"bytes,20,opt,name=condition,proto3" json:"condition,omitempty"`
-	// How the node follows the Raft log, according to the leader: current, behind or silent. Empty if that is unknown.
+	// How the node follows the Raft log, according to the leader: current, behind, disk_full or silent. Empty if that is unknown.
 	Replication string `protobuf:"bytes,21,opt,name=replication,proto3" json:"replication,omitempty"`
 	// The leader leaves the node out of deployments and rollbacks, because it does not respond in Raft or to gRPC calls.
 	Unavailable bool `protobuf:"varint,22,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
