@@ -213,7 +213,7 @@ var goldenHashes = map[string]string{
 	"v11.snap": "57217f10e3e5dfff062fd3b095bb99bc6749e81e317da021e282c4cd4d76059e",
 	"v12.snap": "cca7f485970b7206e139944c809674c4d9c2efbe3d16265b98473b46baf7380e",
 	"v13.snap": "1ce7b8f2084580213cf5e17a0f2d724632cbe74f38111d6e6dace337064a0094",
-	"v14.snap": "b73263b133c07cafbf142db9556b6da0515833d236b9bb9a002e2c9bec44866a",
+	"v14.snap": "affc34dfb0d44301b3b31ddc84186ab377380f1208f6f1c68552f54544f10f06",
 }
 
 func TestSnapshotInfo(t *testing.T) {

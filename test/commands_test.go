@@ -24,6 +24,7 @@ func typists() map[string]typist {
 		"repository":  {"test/acceptance/docs_production_test.go", "TestRepositoryCommandsOfTheDocs"},
 
 		"staging":       {"test/acceptance/docs_staging_test.go", "TestDocumentedStaging"},
+		"tests":         {"test/acceptance/docs_gate_tests_test.go", "TestDocumentedTestsAtAGate"},
 		"notifications": {"test/acceptance/docs_notifications_test.go", "TestDocumentedNotifications"},
 		"export":        {"test/acceptance/docs_plans_test.go", "TestDocumentedBrokenExport"},
 		"diff":          {"test/acceptance/docs_plans_test.go", "TestDocumentedDiff"},

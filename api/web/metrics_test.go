@@ -218,7 +218,7 @@ func TestMetricsOfANode(t *testing.T) {
 	answer := request(server, http.MethodGet, "/metrics")
 	status200(t, answer)
 	var lines []string
-	for _, registry := range []prometheus.Gatherer{metrics.registry, delivered(t, rolledBack(t)), notified(t), captured(t)} {
+	for _, registry := range []prometheus.Gatherer{metrics.registry, delivered(t, rolledBack(t)), notified(t), captured(t), awaitingTest(t)} {
 		lines = append(lines, described(t, registry)...)
 	}
 	slices.Sort(lines)

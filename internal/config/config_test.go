@@ -133,17 +133,24 @@ func TestShortMinimumLevel(t *testing.T) {
 }
 
 func TestWarnings(t *testing.T) {
-	c, err := Parse("f.json", []byte(strings.TrimSuffix(minimal, "}")+`, "Notifications": {"chat": {"Type": "teams", "Url": "${HOOK}", "Environments": ["prodution"]}} }`),
-		[]string{"GitOps__DeploymentPolicies__prodution__RequiresApproval=true"})
+	c, err := Parse("f.json", []byte(strings.TrimSuffix(minimal, "}")+`, "Notifications": {"chat": {"Type": "teams", "Url": "${HOOK}", "Environments": ["prodution"]}} }`), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := []Problem{
 		{"f.json:5:81", "Notifications.chat.Environments", `no environment "prodution" is configured; it has no effect`},
-		{"environment variable GitOps__DeploymentPolicies__prodution__RequiresApproval", "GitOps.DeploymentPolicies.prodution", "no such environment is configured; it has no effect"},
 	}
 	if diff := cmp.Diff(want, c.Warnings); diff != "" {
 		t.Errorf("warnings (-want +got):\n%s", diff)
+	}
+}
+
+// I40
+func TestSecuritySettingOfAnUnknownEnvironmentIsAnError(t *testing.T) {
+	for _, variable := range []string{"GitOps__DeploymentPolicies__prod__RequiresApproval=true", "GitOps__Verifications__prod__Mode=required"} {
+		if _, err := Parse("f.json", []byte(minimal), []string{variable}); err == nil || !strings.Contains(err.Error(), "prod: no such environment") {
+			t.Errorf("%s: %v", variable, err)
+		}
 	}
 }
 

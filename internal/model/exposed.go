@@ -53,9 +53,13 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 	return slices.Compact(found)
 }
 
-// isPrivatePreview reports whether the model is of another environment than production, and private as a whole.
+// isPrivatePreview reports whether the model is of a known preview that is private as a whole, or of any environment that is
+// private by default.
 func (m *Model) isPrivatePreview() bool {
-	return !envname.IsProduction(m.Environment) && (m.Settings.Ogc.Private || !m.Settings.HasAccess())
+	if m.Settings.Ogc.Private {
+		return envname.IsPreview(m.Environment)
+	}
+	return !envname.IsProduction(m.Environment) && !m.Settings.HasAccess()
 }
 
 // WithSharedAccess returns the model of another environment as it becomes with the commit of next, as far as the layers

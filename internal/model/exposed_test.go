@@ -13,8 +13,9 @@ func TestExposureWarningsInOrder(t *testing.T) {
 	staging.Environment = "staging"
 	staging.Settings.Ogc.Private = true
 	test := modeltest.FromText("b@staff g=2; c i=3")
-	test.Environment = "test"
+	test.Environment = "prod"
 	production := modeltest.FromText("a f=7; b g=2; c@staff i=3; p@staff j=4; q j=4;" + extractAndWhole)
+	production.Environment = "production"
 	var got []string
 	for _, p := range production.Exposures(staging, test) {
 		got = append(got, strings.Join(strings.Fields(p.Message)[1:4], " "))

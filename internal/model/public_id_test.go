@@ -14,7 +14,7 @@ func TestOmittedIDMustBeASurrogate(t *testing.T) {
 		{id: IDColumn{Name: "OBJECTID", Type: "integer"}},
 		{id: IDColumn{Name: "gid", Type: "uuid"}},
 		{id: IDColumn{Name: "number", Type: "integer", Generated: true}},
-		{id: IDColumn{Name: "parcel_id", Type: "integer"}, detected: true},
+		{id: IDColumn{Name: "parcel_id", Type: "integer"}, detected: true, refused: true},
 		{id: IDColumn{Name: "patient_id", Type: "integer"}, refused: true},
 		{id: IDColumn{Name: "tax_number", Type: "integer"}, detected: true, refused: true},
 		{id: IDColumn{Name: "id", Type: "string"}, detected: true, refused: true},

@@ -15,13 +15,13 @@ type accessFiles struct{ id, source, layer, service, roads, settings string }
 
 func (a accessFiles) parse(dialect model.Dialect) Parsed {
 	const rest = `"title":"T","geometryColumn":"g","geometryType":"Point","srid":4326`
-	return ParseIn(dialect, "e", []File{
-		{Path: MetadataPath("e"), Content: fmt.Appendf(nil, `{"services":[{"id":"s","title":"S","layers":[{"id":%q,%s,%s,%s}],%s},
+	return ParseIn(dialect, "prod", []File{
+		{Path: MetadataPath("prod"), Content: fmt.Appendf(nil, `{"services":[{"id":"s","title":"S","layers":[{"id":%q,%s,%s,%s}],%s},
 			{"id":"t","title":"T","layers":[{"id":"roads",%[3]s,%[6]s}]}]}`,
 			cmp.Or(a.id, "wells"), cmp.Or(a.source, `"datasource":"a"`), rest, a.layer, a.service, cmp.Or(a.roads, `"datasource":"db","table":"roads"`))},
-		{Path: DataSourcesPath("e"), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.json"},{"id":"b","type":"GeoJSON","path":"data/b.json"},
+		{Path: DataSourcesPath("prod"), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.json"},{"id":"b","type":"GeoJSON","path":"data/b.json"},
 			{"id":"copy","type":"GeoJSON","path":"data/copy.json"},{"id":"db","type":"PostgreSQL","connectionString":"${A}"},{"id":"db2","type":"PostgreSQL","connectionString":"${B}"}]}`)},
-		{Path: AppSettingsPath("e"), Content: []byte("{" + a.settings + "}")},
+		{Path: AppSettingsPath("prod"), Content: []byte("{" + a.settings + "}")},
 		{Path: "environments/e/data/a.json", Content: []byte("a")}, {Path: "environments/e/data/copy.json", Content: []byte("a")},
 		{Path: "environments/e/data/b.json", Content: []byte("b")},
 	})

@@ -18,7 +18,7 @@ func (h hidingFiles) model(t *testing.T) *model.Model {
 		own = ""
 	}
 	files := []File{
-		{Path: MetadataPath("e"), Content: []byte(`{"include":["layers/*.json"],"services":[{"id":"own","layers":[` + own + `]}],` + h.top + `}`)},
+		{Path: MetadataPath("prod"), Content: []byte(`{"include":["layers/*.json"],"services":[{"id":"own","layers":[` + own + `]}],` + h.top + `}`)},
 		{Path: model.CommonFolder + "layers/homes.json", Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","path":"data/a.json"}],
 			"services":[{"id":"city","layers":[` + layer(h.common) + `],` + h.commonService + `}]}`)},
 		{Path: model.CommonFolder + "data/a.json", Content: []byte(`{"Ogc":{"Access":"private"}}`)},
@@ -26,7 +26,7 @@ func (h hidingFiles) model(t *testing.T) *model.Model {
 	if h.otherPath != "" {
 		files = append(files, File{Path: "environments/" + h.otherPath, Content: []byte(h.other)})
 	}
-	m, problems := Parse("e", files)
+	m, problems := Parse("prod", files)
 	if m == nil {
 		t.Fatalf("%+v: %v", h, problems)
 	}

@@ -651,5 +651,9 @@ func (c *cluster) restoreWith(file []byte, m *pb.RestoreBackup) fsm.Result {
 			m.Captures = append(m.Captures, choice.Uses()...)
 		}
 	}
-	return c.ask("ann", m)
+	result := c.ask("ann", m)
+	if pause := c.store.State().Meta().Freeze; pause != nil && pause.Actor == fsm.RestoreActor {
+		c.must(c.ask("ann", &pb.ResumeCommand{All: true}).Err())
+	}
+	return result
 }

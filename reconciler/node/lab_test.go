@@ -227,7 +227,7 @@ func (l *lab) tryOpen() (*Node, error) {
 	config := Config{
 		NodeID: "n1", Incarnation: "i1", DataDirectory: filepath.Join(l.dir, "node"),
 		StateDirectory: filepath.Join(l.dir, "state"), ApprovalDirectory: filepath.Join(l.dir, "approvals"),
-		Files: l.disk, Store: l.store, Registry: l.registry, CaughtUp: l.caughtUp.Load,
+		Files: l.disk, Store: l.store, Registry: l.registry, CaughtUp: l.caughtUp.Load, Access: planning.AccessDefaults{OpenPreviews: true},
 		Settings: func() (string, []byte) { return "settings", nil }, Now: time.Now, Logger: logger,
 	}
 	if l.alter != nil {

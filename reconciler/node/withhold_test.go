@@ -77,6 +77,7 @@ func TestRestoreWithholdsNoLayer(t *testing.T) {
 	upload := &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 1, Data: backup.Bytes()}
 	l.decide("ann", &pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: upload}})
 	restore := &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "a drill"}
+	restore.Withheld = []*pb.WithheldValue{{Environment: l.focus, Activation: l.environment().Active.Index}}
 	l.decide("ann", &pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: restore}})
 	now = now.Add(time.Hour)
 	if got, _ := n.Restrictions(l.focus, served); len(got) > 0 {

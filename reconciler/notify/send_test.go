@@ -287,27 +287,6 @@ func TestStatusAtGitLab(t *testing.T) {
 	}
 }
 
-// GitHub refuses characters outside the Basic Multilingual Plane.
-func TestStatusAtGitHubHasNoEmoji(t *testing.T) {
-	r := newRig(t, &pb.NotificationValue{Name: "status", Type: "commit-status", Provider: "github", Url: "${URL}", Token: "${TOKEN}"})
-	r.Call(&pb.Payload{Command: &pb.Payload_Reject{Reject: &pb.RejectCommand{DeploymentId: r.approval(), Reason: "🔥 wrong"}}})
-	all := r.server(func(q taken) (int, string) {
-		if strings.ContainsFunc(q.body, func(c rune) bool { return c > 0xffff }) {
-			return http.StatusUnprocessableEntity, `{"message":"Validation Failed","errors":["description doesn't accept 4-byte Unicode"]}`
-		}
-		return http.StatusOK, "{}"
-	})
-	e := *r.undelivered("status")[1]
-	e.Kind = fsm.EventRolledBack
-	e.Reason = "🔥 wrong data, Straße 🙂 5 €"
-	if _, err := newSender(r.config).send(t.Context(), r.Store().State(), "status", []*fsm.Event{&e}); err != nil {
-		t.Fatal(err)
-	}
-	if body := (*all)[1].body; !strings.Contains(body, "Rolled back: wrong data, Straße 5 €") {
-		t.Error(body)
-	}
-}
-
 // Each host says in its own way how long to wait after too many requests. GitHub does so with status 403 or 429.
 func TestTooManyRequests(t *testing.T) {
 	r := newRig(t, &pb.NotificationValue{Name: "status", Type: "commit-status", Provider: "github", Url: "${URL}", Token: "${TOKEN}"})

@@ -240,6 +240,8 @@ tests:
       - {alertname: HonuaCommitSlow, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaDrift, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaDrift, eval_time: 23h, exp_alerts: []}
+      - {alertname: HonuaGateStuck, eval_time: 2h, exp_alerts: []}
+      - {alertname: HonuaGateStuck, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaRowFindings, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaRowFindings, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaCaptureHeld, eval_time: 2h, exp_alerts: []}

@@ -18,7 +18,7 @@ import (
 // fieldsAfterTheRelease lists the fields of the model that the latest release lacks, such as "Layer.Title". The
 // versions that it stored leave them zero.
 func fieldsAfterTheRelease() []string {
-	return []string{"FileOptions.Range"}
+	return []string{"FileOptions.Range", "Layer.Withheld", "Layer.RowSecurity", "Layer.Secured"}
 }
 
 // fieldsAfter12 lists the fields of the model that 0.12.0 lacks.

@@ -51,6 +51,7 @@ func TestEqualSidecarsDoNotIdentifyData(t *testing.T) {
 
 func TestOnlyKnownPreviewsAreExemptFromExposures(t *testing.T) {
 	public := csvModel(t, "nests public")
+	public.Environment = "prod"
 	for name, want := range map[string]int{"production": 1, "prod-eu": 1, "live": 1, "Staging": 0, "dev": 0} {
 		private := *csvModel(t, "nests private")
 		private.Environment = name

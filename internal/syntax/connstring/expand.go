@@ -1,6 +1,7 @@
 package connstring
 
 import (
+	"errors"
 	"net/url"
 	"slices"
 	"strconv"
@@ -15,8 +16,11 @@ const mark = "\x00"
 // Expand replaces the placeholders of a connection string. One that is a whole value gets the quoting of the string's syntax,
 // so that no character of a generated password has a meaning. Any other is pasted in, and may bring keywords with it.
 func Expand(template string, resolve func(name string) (string, error)) (string, error) {
+	if strings.Contains(template, mark) {
+		return "", errors.New("a connection string cannot contain the character NUL")
+	}
 	var values []string
-	marked, err := placeholder.Expand(strings.ReplaceAll(template, mark, ""), func(name string) (string, error) {
+	marked, err := placeholder.Expand(template, func(name string) (string, error) {
 		value, err := resolve(name)
 		values = append(values, value)
 		return mark, err

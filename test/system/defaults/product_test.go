@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func TestI40HasARowForEachFormat(t *testing.T) {
@@ -195,7 +196,7 @@ func (p *product) check(c change) {
 	}
 	ctx, stop := context.WithCancel(p.t.Context())
 	var reader sync.WaitGroup
-	defer reader.Wait()
+	defer wait.Done(p.t, reader.Wait)
 	defer stop()
 	reader.Go(func() {
 		for harness.Pause(ctx, 100*time.Millisecond) {
@@ -209,7 +210,7 @@ func (p *product) check(c change) {
 		}
 	}
 	stop()
-	reader.Wait()
+	wait.Done(p.t, reader.Wait)
 	search()
 	for layer := range leaks {
 		p.t.Errorf("after %s, a stranger finds the secret in %s", c.name, layer)

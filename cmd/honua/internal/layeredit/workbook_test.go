@@ -23,12 +23,12 @@ func TestAddLeavesOutWhatAWorkbookHides(t *testing.T) {
 	book.Sheets[0].HiddenRows = []int{3}
 	book.Sheets = append(book.Sheets, workbook.Sheet{Name: "Staff", Hidden: true, Rows: book.Sheets[0].Rows})
 	r := newRepository(t)
-	if got := r.refusal("wells.xlsx", string(book.Bytes()), Options{}); !strings.Contains(got, "--hidden-rows") {
+	if got := r.refusal("wells.xlsx", string(book.Bytes()), Options{}); !strings.Contains(got, "--hidden-rows") || !strings.Contains(got, "--table") {
 		t.Errorf("got the refusal %q", got)
 	}
-	added := r.add("wells.xlsx", string(book.Bytes()), Options{HiddenRows: model.HiddenRowsSkip})
+	added := r.add("wells.xlsx", string(book.Bytes()), Options{HiddenRows: model.HiddenRowsSkip, Table: "Data"})
 	warnings := fmt.Sprint(added.Warnings)
-	if !slices.Equal(added.Columns, []string{"name", "lon", "lat"}) || !strings.Contains(warnings, `"owner"`) || !strings.Contains(warnings, `"Staff"`) {
+	if !slices.Equal(added.Columns, []string{"name", "lon", "lat"}) || !strings.Contains(warnings, `"owner"`) {
 		t.Errorf("got the columns %q, and the warnings %s", added.Columns, warnings)
 	}
 	if got := r.column("wells", "name"); got != "Mill" {

@@ -46,7 +46,7 @@ func oneNode(t *testing.T) (settings *config.Config, process Process, collection
 	at := func(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 	repository := filepath.Join(dir, "repository")
 	data := filepath.Join(dir, "data")
-	if _, err := newrepo.Create(repository, newrepo.Author{Name: "grace", Email: "grace@localhost"}, scaffold.Files); err != nil {
+	if _, err := newrepo.Create(repository, newrepo.Author{Name: "grace", Email: "grace@localhost"}, publicDevelopment); err != nil {
 		t.Fatal(err)
 	}
 	if err := scaffold.WriteCities(data); err != nil {
@@ -142,4 +142,15 @@ func TestConnectionsWithinTheFileLimit(t *testing.T) {
 	if all := 2*web.Total + nodes.Total + 2*side.Total; all > 1024-ownFiles {
 		t.Errorf("they may need %d files", all)
 	}
+}
+
+// publicDevelopment returns the files of a new repository whose environment development is open to anonymous readers.
+func publicDevelopment() ([]scaffold.File, error) {
+	files, err := scaffold.Files()
+	for i, file := range files {
+		if file.Path == "environments/development/appsettings.json" {
+			files[i].Content = []byte(`{"Ogc": {"Access": "public"}}`)
+		}
+	}
+	return files, err
 }

@@ -114,7 +114,8 @@ func TestChoiceOfTheSheet(t *testing.T) {
 	}{
 		{[]workbook.Sheet{empty, sheet("A", false)}, "", `"A"`, ""},
 		{[]workbook.Sheet{notes, sheet("A", false)}, "", `"A"`, `sheets without coordinates are left out: "Notes"`},
-		{[]workbook.Sheet{sheet("Old", true), sheet("A", false)}, "", `"A"`, `hidden sheets are left out: "Old"`},
+		{[]workbook.Sheet{sheet("Old", true), sheet("A", false)}, "", "", `error: the hidden sheet "Old" has coordinates too`},
+		{[]workbook.Sheet{{Name: "Lists", Hidden: true, Rows: notes.Rows}, sheet("A", false)}, "", `"A"`, ""},
 		{[]workbook.Sheet{sheet("A", false), sheet("B", false)}, "", "", `error: set table (--table) to one of "A", "B"`},
 		{[]workbook.Sheet{sheet("A", false), sheet("B", true)}, "b", `"B"`, ""},
 		{[]workbook.Sheet{sheet("A", false)}, "C", "", `error: it has no sheet "C"`},
