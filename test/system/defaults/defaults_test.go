@@ -119,7 +119,7 @@ func rollBackAndRestore(s *site, r *stranger) {
 		s.run("honua cluster snapshot restore ../night.snap --reason loss --yes", texts...)
 	}
 	restore()
-	s.await("honua status", "flats, homes")
+	s.await("honua status", "tenant of flats; the layer homes")
 	s.run("honua environment resume --all")
 	r.neverSees("after a restore", "homes")
 	r.neverSees("after a restore", "flats")

@@ -85,7 +85,7 @@ func newProduct(t *testing.T, binary string) *product {
 }
 
 func (p *product) copyNodeFiles() {
-	p.run(fmt.Sprintf(`data=$(jq -r .Cluster.DataDirectory ../host%d/etc/honua/appsettings.Production.json)/data
+	p.run(fmt.Sprintf(`data=$(jq -r .Registry.DataDirectory ../host%d/etc/honua/appsettings.Production.json)
 		mkdir -p "$data" && cp ../files/* "$data"`, p.installs))
 }
 
