@@ -38,6 +38,8 @@ type Backup struct {
 	Incomplete bool
 	// index is that of the last log entry in a scheduled backup.
 	index uint64
+	// node saved a scheduled backup.
+	node string
 }
 
 // scheduledName is honua_<cluster name>_<time>_<node>_<index>_<cluster id>.snap.
@@ -57,8 +59,10 @@ func parseScheduledName(name string) (b Backup, ok bool) {
 	index, err := strconv.ParseUint(fields[last], 10, 64)
 	if err != nil {
 		b.ClusterID = fields[last]
-		index, err = strconv.ParseUint(fields[last-1], 10, 64)
+		last--
+		index, err = strconv.ParseUint(fields[last], 10, 64)
 	}
+	b.node = strings.Join(fields[3:last], "_")
 	b.Time = at
 	b.index = index
 	return b, timeErr == nil && err == nil

@@ -36,6 +36,9 @@ var (
 // errIncomplete is the failure of the schedule while no node has a data file.
 var errIncomplete = errors.New("no node has one of the data files, so the backup is incomplete: see honua data list")
 
+// errInterrupted ends the status while a backup is repeated whose node was killed or lost the leadership.
+var errInterrupted = errors.New("was interrupted, and is being repeated")
+
 // Saver makes the scheduled backups of one node in one store.
 type Saver struct {
 	cfg   Config
@@ -61,7 +64,7 @@ type Status struct {
 	Interval time.Duration
 	// LastSuccess is when the newest complete backup in the store was made, by whichever node; zero if there is none.
 	LastSuccess time.Time
-	// Err is the error of the newest attempt, or nil.
+	// Err is the error of the newest attempt, or nil. That of another node counts if this one is repeating it.
 	Err error
 	// Saved and Failed count this process's attempts; Size is the newest file's, bytes.
 	Saved, Failed uint64
@@ -102,11 +105,14 @@ func newSaver(cfg Config) *Saver {
 
 // checkLeader is the lock of a bucket. A new leader aborts the upload of the previous one, as an unfinished one.
 func (s *Saver) checkLeader() (unlock func(), err error) {
-	if !s.cfg.Leads() {
+	if s.isFollower() {
 		return nil, errBusy
 	}
 	return func() {}, nil
 }
+
+// isFollower reports whether the uploads are another node's task.
+func (s *Saver) isFollower() bool { return s.cfg.Bucket != nil && !s.cfg.Leads() }
 
 // Status returns the state of the backups. It never waits for the store.
 func (s *Saver) Status() Status {
@@ -126,14 +132,28 @@ func (s *Saver) Run(ctx context.Context) error {
 	defer watchdog.Wait()
 	watchdog.Go(func() { s.watchForStalls(ctx) })
 	for {
+		wasFollower := s.isFollower()
 		wait, err := Interruptible(ctx, func() (time.Duration, error) { return s.once(ctx) })
 		if err != nil && ctx.Err() == nil {
 			s.cfg.Logger.ErrorContext(ctx, "backup failed", "directory", s.store.Path(""), "retry_in", wait.String(), "error", err)
 		}
-		if !clock.Sleep(ctx, min(wait, maxSleep)) {
+		if !s.sleep(ctx, min(wait, maxSleep), wasFollower) {
 			return nil
 		}
 	}
+}
+
+// sleep is clock.Sleep, but ends early if a follower becomes the leader, whose predecessor may have died during an upload.
+func (s *Saver) sleep(ctx context.Context, wait time.Duration, wasFollower bool) bool {
+	if !wasFollower {
+		return clock.Sleep(ctx, wait)
+	}
+	for ; wait > 0 && s.isFollower(); wait -= busyPause {
+		if !clock.Sleep(ctx, min(wait, busyPause)) {
+			return false
+		}
+	}
+	return ctx.Err() == nil
 }
 
 // once saves a backup if one is due, and returns the time until the next check.
@@ -180,7 +200,11 @@ func (s *Saver) saveIfDue(ctx context.Context) (time.Duration, error) {
 	// Unfinished backups go first, because they take room, and so that none is finished after the second survey.
 	leftoverErr := s.removeUnfinished(ctx, func(name string) bool {
 		b, scheduled := parseScheduledName(name)
-		return scheduled && (b.ClusterID == "" || b.ClusterID == state.Meta().ClusterID)
+		isOwn := scheduled && (b.ClusterID == "" || b.ClusterID == state.Meta().ClusterID)
+		if isOwn {
+			s.noteInterrupted(ctx, b)
+		}
+		return isOwn
 	})
 	earlier, wait, err = s.survey(ctx, now) // another node may have had its turn meanwhile
 	if err != nil || wait > 0 {
@@ -197,6 +221,22 @@ func (s *Saver) saveIfDue(ctx context.Context) (time.Duration, error) {
 	}
 	_, _, _ = s.survey(ctx, now) // for the status; the next check reports a store that cannot be listed
 	return clock.UntilDue(now, s.cfg.Interval, s.cfg.Now()), err
+}
+
+// noteInterrupted reports a backup that was never finished, until the running attempt ends. A killed node cannot report it.
+func (s *Saver) noteInterrupted(ctx context.Context, b Backup) {
+	s.mu.Lock()
+	// If the last attempt has failed, its error says more than what it left.
+	isNews := s.status.Err == nil && b.Time.After(s.status.LastSuccess)
+	err := fmt.Errorf("the backup that %s began at %s %w", b.node, b.Time.Format("2006-01-02 15:04:05Z"), errInterrupted)
+	if isNews {
+		s.status.Err = err
+		s.status.Failed++
+	}
+	s.mu.Unlock()
+	if isNews {
+		s.cfg.Logger.ErrorContext(ctx, "backup failed", "directory", s.store.Path(""), "error", err)
+	}
 }
 
 // survey lists the cluster's backups, and returns the time until a complete one is due. It derives the status from the

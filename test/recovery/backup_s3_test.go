@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,22 +19,28 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
-// holdParts makes a store hang on each part, until the client is gone. The channel gets the path of the first.
-func holdParts(store *s3server.Server) <-chan string {
+// holdParts makes a store hang on each part, until the client is gone or release is called. The channel gets the path of the first.
+func holdParts(store *s3server.Server) (first <-chan string, release func()) {
 	held := make(chan string, 1)
+	released := make(chan struct{})
 	store.SetFault(func(_ http.ResponseWriter, r *http.Request) bool {
 		if !s3server.IsPart(r) {
 			return false
 		}
-		_, _ = io.Copy(io.Discard, r.Body)
+		content, _ := io.ReadAll(r.Body) // only then does the server notice that the client is gone
+		r.Body = io.NopCloser(bytes.NewReader(content))
 		select {
 		case held <- r.URL.Path:
 		default:
 		}
-		<-r.Context().Done()
-		return true
+		select {
+		case <-r.Context().Done():
+			return true
+		case <-released:
+			return false
+		}
 	})
-	return held
+	return held, func() { close(released) }
 }
 
 type listedBackup struct{ File, ClusterID string }
@@ -56,7 +63,8 @@ func TestClusterIsRebuiltFromItsBucket(t *testing.T) {
 	}
 	c := harness.Start(t, harness.Options{Adjust: upload})
 	shell := backupShell(t, c, store, nil)
-	cut := wait.Receive(t, holdParts(store))
+	held, release := holdParts(store)
+	cut := wait.Receive(t, held)
 	for _, city := range []string{"Aosta", "Bari"} { // while the upload hangs
 		commit, _ := commitCity(c.Repo, city)
 		c.AwaitServed(development, commit)
@@ -64,8 +72,8 @@ func TestClusterIsRebuiltFromItsBucket(t *testing.T) {
 	c.CLI("deployment", "rollback", "-e", development, "--reason", "the wrong town").Expect(t, 0)
 	uploader := c.Node(strings.Split(cut, "_")[3])
 	uploader.Kill()
-	store.SetFault(nil)
-	awaitStatus(t, c, uploader.ID)
+	awaitStatus(t, c, "scheduled backups do not reach s3://gis-backups/prod/: the backup that "+uploader.ID+" began at", "was interrupted")
+	release()
 	harness.Eventually(t, harness.StartWithin, func() error {
 		backups := listBucket(t, shell)
 		if len(backups) != 2 || strings.Contains(fmt.Sprint(backups, store.Unfinished(t, "prod")), "_"+uploader.ID+"_") {
@@ -143,7 +151,8 @@ func TestFailingUploadIsShownWithoutItsKeys(t *testing.T) {
 		}
 		return nil
 	})
-	wait.Receive(t, holdParts(store))
+	held, _ := holdParts(store)
+	wait.Receive(t, held)
 	n.Stop() // it fails the test if the node has to be killed
 	for _, key := range []string{wrongKey, s3server.AccessKey, s3server.SecretKey} {
 		if strings.Contains(shown+n.Log(), key) {
