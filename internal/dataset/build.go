@@ -62,7 +62,7 @@ func (c *Cache) openStored(ctx context.Context, key string, spec Spec) *index.In
 func (c *Cache) newJob(r request) (*job, error) {
 	j := &job{Spec: r.spec, Memory: c.config.MaxMemory, inline: fitsInline(r.spec), readers: c.config.Readers, verified: c.config.Verified}
 	j.newRemainder = c.config.NewRemainder
-	j.workbooks = &c.workbooks
+	j.process = &c.process
 	if r.spec.Dialect < dialects.FileFormats { // such files had no limit when they were deployed
 		j.Memory += 8 * r.spec.Size()
 	}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/dataset/reader/xlsx"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
@@ -80,8 +79,8 @@ type Cache struct {
 	pruning sync.Mutex
 
 	idle idleChild
-	// workbooks serves the imports in this process.
-	workbooks xlsx.Books
+	// process serves the imports that need no child.
+	process processState
 
 	mu      sync.Mutex
 	entries map[string]*entry // by key; nil when the cache is closed

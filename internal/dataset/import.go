@@ -3,13 +3,10 @@ package dataset
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
@@ -87,8 +84,14 @@ type job struct {
 	newRemainder func(Spec) *remainder.Set
 	readers      map[string]reader.Func
 	verified     bool
-	// workbooks belongs to the process that runs the job.
-	workbooks *xlsx.Books
+
+	process *processState
+}
+
+// processState is what the imports of one process share.
+type processState struct {
+	workbooks xlsx.Books
+	files     verifiedFiles
 }
 
 // invalid returns an error about the files as a whole.
@@ -111,7 +114,7 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 			err = j.invalid("its reader failed: %v", cause)
 		}
 	}()
-	read := readerOf(j.Spec.Type, j.workbooks)
+	read := readerOf(j.Spec.Type, &j.process.workbooks)
 	groups := j.Spec.groups()
 	if own := j.readers[j.Spec.Type]; own != nil {
 		read = own
@@ -201,7 +204,7 @@ func (j *job) withInput(group []int, to destination, use func(reader.Input) erro
 		opened = append(opened, one)
 		size := named.Size
 		if !j.verified {
-			size, err = one.verify(named.SHA256)
+			size, err = j.process.files.verify(one, named.SHA256)
 		}
 		if err != nil {
 			return unreadable(named.Path, err)
@@ -270,14 +273,4 @@ func (in *input) ReadAt(p []byte, offset int64) (int, error) {
 		return 0, stop
 	}
 	return n, err
-}
-
-// verify compares the file with its hash, and returns its size.
-func (in *input) verify(want string) (int64, error) {
-	sum := sha256.New()
-	size, err := io.Copy(sum, io.NewSectionReader(in, 0, math.MaxInt64))
-	if got := hex.EncodeToString(sum.Sum(nil)); err == nil && got != want {
-		err = fmt.Errorf("the file on this node's disk was changed: its SHA-256 is %s", got)
-	}
-	return size, err
 }

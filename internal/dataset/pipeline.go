@@ -26,8 +26,9 @@ type batch struct {
 }
 
 const (
-	batchBytes    = 512 << 10
-	batchFeatures = 4096
+	batchBytes = 512 << 10
+	// batchFeatures is low enough for a sheet of a few thousand rows to reuse its batches, and to keep both goroutines busy.
+	batchFeatures = 512
 )
 
 func (b *batch) copy(part []byte) []byte {

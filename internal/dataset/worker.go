@@ -9,7 +9,6 @@ import (
 	"runtime"
 	"runtime/debug"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/reader/xlsx"
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
 )
 
@@ -29,9 +28,9 @@ func WorkerMain(ctx context.Context, in io.Reader, out io.Writer) int {
 	jobs := gob.NewDecoder(in)
 	to := &pipe{out: bufio.NewWriter(out)}
 	to.encoder = gob.NewEncoder(to.out)
-	var workbooks xlsx.Books
+	var process processState
 	for first := true; ; first = false {
-		j := job{workbooks: &workbooks}
+		j := job{process: &process}
 		err := jobs.Decode(&j)
 		if errors.Is(err, io.EOF) && !first {
 			return 0

@@ -36,7 +36,7 @@ func imports(ctx context.Context, b *bench) (err error) {
 	} {
 		err = errors.Join(err, format.measure(ctx, b), os.RemoveAll(b.scratch))
 	}
-	return errors.Join(err, importWorkbook(ctx, b), importSheets(ctx, b), os.RemoveAll(b.scratch))
+	return err
 }
 
 func (f importFormat) measure(ctx context.Context, b *bench) error {

@@ -17,6 +17,11 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/workbook"
 )
 
+// workbooks measures the import of one large sheet, and of many small ones.
+func workbooks(ctx context.Context, b *bench) error {
+	return errors.Join(importWorkbook(ctx, b), importSheets(ctx, b))
+}
+
 // importWorkbook measures the import of 200,000 rows in turns with ogr2ogr, which only reads them, and with a tenth of them.
 func importWorkbook(ctx context.Context, b *bench) error {
 	const rows = 200_000

@@ -83,6 +83,7 @@ func measurements() []measurement {
 		{"features", "OGC API Features from a GeoJSON file with 8 connections", 5, features},
 		{"private", "a private layer beside the same one in public", 5, privateLayers},
 		{"import", "100 MB of each format into an index, in turns with ogr2ogr and the last release; GDAL needed", 3, imports},
+		{"import-excel", "workbooks of 1 and of 40 sheets into indexes, in turns with ogr2ogr; GDAL needed", 5, workbooks},
 		{"crowd", "200 visitors, a quarter of them slow, on every public route of a leader with large geometries", 1, crowd},
 		{"busy-leader", "elections, rollbacks and a small layer while 64 and 1,000 connections read from the leader; root, wrk and Debian packages needed", 5, busyLeader},
 		{"busy-table", "rollbacks of a live layer while its own readers wait for the database; root, wrk and Debian packages needed", 5, busyTable},

@@ -2,6 +2,7 @@ package xlsx
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
 )
@@ -31,6 +32,9 @@ func (c *rowCache) add(row *storedRow, room *int) {
 		*room += before
 		*c = rowCache{dropped: true}
 		return
+	}
+	if cap(c.encoded)-before < 2*needed { // append would grow it by a quarter, and so copy it four times as often
+		c.encoded = slices.Grow(c.encoded, min(before, *room))
 	}
 	hidden := 0
 	if row.hidden {
