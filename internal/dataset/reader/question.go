@@ -3,7 +3,7 @@ package reader
 import "errors"
 
 // Trial is a possible answer to a question that a file leaves open: options, by their names in the configuration. It is
-// never published. `honua layer add` reads the file again with it, to find the further questions.
+// never published. `honua layer add` and `update` read the file again with it, to find the further questions.
 type Trial map[string]string
 
 // TrialSRID returns the answer to the question for a CRS. Web Mercator accepts the coordinates of nearly any other.
@@ -26,13 +26,8 @@ type questionError struct {
 
 func (e questionError) Unwrap() error { return e.error }
 
-// Ask marks an error as a question. A nil trial leaves it as it is.
-func Ask(err error, trial Trial) error {
-	if trial == nil {
-		return err
-	}
-	return questionError{err, trial}
-}
+// Ask marks an error as a question, unless the trial is nil.
+func Ask(err error, trial Trial) error { return questionError{err, trial} }
 
 // TrialOf returns the trial of an error of Ask, or nil.
 func TrialOf(err error) Trial {

@@ -59,7 +59,7 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 			err = e.judgeFirstVersion(ctx, source, &found)
 		}
 		if err != nil {
-			return nil, about(argument, e.withFurtherQuestions(ctx, argument, o, err))
+			return nil, about(argument, e.questionsOfAdd(ctx, argument, o, err))
 		}
 		result := found.result(name)
 		contacts, err := e.contactWarnings(ctx, source, &found)

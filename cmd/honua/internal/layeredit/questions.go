@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
-// QuestionsError says that a file does not decide how it is read, and has all that `layer add` needs to be told.
+// QuestionsError says that a file does not decide how it is read, and has all that `layer add` or `layer update` needs to be told.
 type QuestionsError struct {
 	// Argument is the file or the pattern.
 	Argument string
@@ -39,10 +39,11 @@ func (e *QuestionsError) Unwrap() error { return e.questions[0] }
 
 // withFurtherQuestions returns a *QuestionsError if a refusal is a question. A reader stops at the first one, so it is given
 // trial answers until it has no more. Any other failure may be the fault of a trial answer, and is not reported.
-func (e *Editor) withFurtherQuestions(ctx context.Context, argument string, o Options, refusal error) error {
+// `retry` adds an answer to the earlier ones, and reads the file again.
+func withFurtherQuestions(argument string, refusal error, retry func(reader.Trial) error) error {
 	open := &QuestionsError{Argument: argument}
 	tried := map[string]bool{}
-	for err := refusal; reader.TrialOf(err) != nil; err = e.try(ctx, argument, o, slices.Contains(open.Keys, "srid")) {
+	for err := refusal; reader.TrialOf(err) != nil; {
 		trial := reader.TrialOf(err)
 		if tried[fmt.Sprint(trial)] {
 			break
@@ -53,12 +54,42 @@ func (e *Editor) withFurtherQuestions(ctx context.Context, argument string, o Op
 			open.Keys = append(open.Keys, keys...)
 			open.questions = append(open.questions, err)
 		}
-		o.answer(trial)
+		err = retry(trial)
 	}
 	if len(open.questions) == 0 {
 		return refusal
 	}
 	return open
+}
+
+// questionsOfAdd is withFurtherQuestions for a new layer.
+func (e *Editor) questionsOfAdd(ctx context.Context, argument string, o Options, refusal error) error {
+	hasTrialCRS := false
+	return withFurtherQuestions(argument, refusal, func(trial reader.Trial) error {
+		o.answer(trial)
+		hasTrialCRS = hasTrialCRS || trial["srid"] != ""
+		return e.try(ctx, argument, o, hasTrialCRS)
+	})
+}
+
+// questionsOfUpdate is withFurtherQuestions for an update. Each answer counts as a flag. Only files ask questions.
+func (e *Editor) questionsOfUpdate(ctx context.Context, s *subject, given Settings, refusal error) error {
+	if len(s.source.Files) == 0 {
+		return refusal
+	}
+	answered := Settings{}
+	maps.Copy(answered, given)
+	return withFurtherQuestions(s.source.Files[0].Path, refusal, func(trial reader.Trial) error {
+		maps.Copy(answered, trial)
+		if trial["x"] != "" {
+			delete(answered, "wkt")
+		}
+		again, wanted, err := e.subjectOf(ctx, s.environment, s.layer, answered)
+		if err == nil {
+			_, _, _, err = e.settle(ctx, again, wanted)
+		}
+		return err
+	})
 }
 
 // try reads a file as Add does. With a trial CRS, it does not judge where the features are.

@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
@@ -146,6 +147,9 @@ func (e *Editor) redetect(ctx context.Context, s *subject, wanted Settings) (mod
 		return source, found, err
 	}
 	failure := cmp.Or(err, found.refusalOf(geo.CodeSRID))
+	if err == nil && failure != nil && !s.given.has("srid") { // the stated one describes an earlier export
+		failure = reader.Ask(failure, reader.TrialSRID())
+	}
 	groups := slices.DeleteFunc([][]string{{"delimiter"}, {"x", "y", "wkt"}, {"encoding"}, {"srid"}}, func(keys []string) bool {
 		isSet := slices.ContainsFunc(keys, func(key string) bool { return wanted[key] != "" })
 		return !isSet || slices.ContainsFunc(keys, s.given.has) || s.source.Path == ""
@@ -163,6 +167,11 @@ func (e *Editor) redetect(ctx context.Context, s *subject, wanted Settings) (mod
 		source, found, err = e.inspectWith(ctx, s, settings)
 		if err == nil && found.refusalOf(geo.CodeSRID) == nil {
 			failure = nil
+		}
+		// If the stated columns are gone, what the file leaves open without them is the better refusal.
+		lacksColumns := errors.Is(failure, reader.ErrNoGeometry) && reader.TrialOf(failure) == nil
+		if lacksColumns && reader.TrialOf(err) != nil && settings["encoding"] == wanted["encoding"] {
+			failure = err
 		}
 	}
 	return source, found, failure

@@ -98,7 +98,7 @@ func (e *Editor) prepareUpdate(ctx context.Context, environment string, layer mo
 	}
 	source, found, settings, err := e.settle(ctx, s, wanted)
 	if err != nil {
-		return nil, err
+		return nil, e.questionsOfUpdate(ctx, s, given, err)
 	}
 	renames, err := e.findRenames(ctx, s, source, &found, columns)
 	if err != nil {

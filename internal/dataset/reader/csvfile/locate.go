@@ -46,7 +46,7 @@ func (t *table) chooseLocation(names, declared []string) error {
 	t.at = location{x: t.find(names, t.in.X), y: t.find(names, t.in.Y), wkt: t.find(names, t.in.WKT)}
 	for _, option := range [][2]string{{"x", t.in.X}, {"y", t.in.Y}, {"wkt", t.in.WKT}} {
 		if option[1] != "" && t.find(names, option[1]) < 0 {
-			return fmt.Errorf("line %d: there is no column %q, which %s names; %s", t.line, option[1], option[0], t.describe()+t.updateAdvice())
+			return reader.NoGeometryError(fmt.Sprintf("line %d: there is no column %q, which %s names; %s", t.line, option[1], option[0], t.describe()+t.updateAdvice()))
 		}
 	}
 	if t.at.wkt >= 0 || (t.at.x >= 0 && t.at.y >= 0) {

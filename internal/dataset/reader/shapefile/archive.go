@@ -168,7 +168,8 @@ func (a *archive) chooseShapefile(o reader.Options) (string, error) {
 	case len(all) == 0:
 		return "", errors.New("the archive has no .shp")
 	case len(matches) == 0:
-		return "", fmt.Errorf("the archive has no Shapefile %q; set table (--table) to one of %s", table, cell.List(all))
+		err := fmt.Errorf("the archive has no Shapefile %q; set table (--table) to one of %s", table, cell.List(all))
+		return "", reader.Ask(err, reader.Trial{"table": all[0]})
 	case len(matches) > 1:
 		err := fmt.Errorf("the archive has several Shapefiles; set table (--table) to one of %s", cell.List(matches))
 		return "", reader.Ask(err, reader.Trial{"table": matches[0]})

@@ -68,7 +68,7 @@ run "honua layer update".`,
 			}
 			answer, err := editLayers(cmd.Context(), o, o.settings(cmd.Flags(), args), args)
 			if open, ok := errors.AsType[*layeredit.QuestionsError](err); ok {
-				return fmt.Errorf("%w\nReplace the words in capitals, and run:\n  %s", err, answeringCommand(cmd, open))
+				return fmt.Errorf("%w\nReplace the words in capitals, and run:\n  %s", err, answeringCommand(cmd, open, o.update != ""))
 			}
 			if err != nil {
 				return err

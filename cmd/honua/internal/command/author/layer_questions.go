@@ -12,9 +12,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
-// answeringCommand returns the command that the user has typed, for one file, with a placeholder for each open question.
+// answeringCommand returns the command that the user has typed, for one file or layer, with a placeholder for each open question.
 // It suggests no value, because a guess would be pasted unread.
-func answeringCommand(cmd *cobra.Command, open *layeredit.QuestionsError) string {
+func answeringCommand(cmd *cobra.Command, open *layeredit.QuestionsError, isUpdate bool) string {
 	placeholders := map[string]string{"x": "X_COLUMN", "y": "Y_COLUMN", "wkt": "COLUMN", "srid": "EPSG_CODE", "hiddenRows": "PUBLISH_OR_SKIP"}
 	var asked, answers []string
 	for _, key := range open.Keys {
@@ -29,7 +29,14 @@ func answeringCommand(cmd *cobra.Command, open *layeredit.QuestionsError) string
 	if slices.Contains(asked, "x") { // they replace it
 		asked = append(asked, "wkt")
 	}
-	words := []string{cmd.CommandPath(), reader.ShellPath(open.Argument)}
+	arguments := []string{open.Argument}
+	if isUpdate {
+		arguments = cmd.Flags().Args()
+	}
+	words := []string{cmd.CommandPath()}
+	for _, argument := range arguments {
+		words = append(words, reader.ShellPath(argument))
+	}
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		if !slices.Contains(asked, flag.Name) {
 			words = append(words, typedWords(flag)...)
