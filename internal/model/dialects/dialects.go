@@ -116,11 +116,11 @@ const (
 
 // Dialect 14, since 0.14.0.
 const (
-	ShownValues       = 14 // a cell gives what Excel shows: all sections of its format, 15 digits, and no placeholder of a formula
+	ShownValues       = 14 // a cell gives what Excel shows: all sections of its format, 15 digits, no hidden value, and no placeholder of a formula
 	SheetGrids        = 14 // notes and totals around a table are left out, merged headings name columns, and the option range
 	BoundedWorkbooks  = 14 // the limit of a workbook counts what it produces, and its XML has a limited depth
 	LockFiles         = 14 // a pattern does not match the lock file of an open workbook
-	StatedHemispheres = 14 // coordinates are negative if their heading says west or south
+	StatedHemispheres = 14 // coordinates are negative if their heading or a column says west or south
 	AxisNames         = 14 // more names of coordinates, such as Xlongitude and coordonneesXY
 	StatedCRS         = 14 // a Shapefile or a GeoPackage that names no CRS needs srid
 	NormalizedNames   = 14 // the names of columns and tables are compared in NFC

@@ -57,6 +57,8 @@ func edgeCases(t *testing.T) []edgeCase {
 		}), "--column lon"},
 		{"margin.csv", "name,lon,lat,\nMill,8.5,50,check this\n", ""},
 		{"west.csv", "name,lon,lat\n,degrees_west,degrees_north\nTepic,104.9,21.5\n", ""},
+		{"letters.csv", "name,lat,N/S,lon,E/W\nTepic,21.5,N,104.9,W\n", ""},
+		{"masked.xlsx", bookWith(workbook.Formatted{Value: 7, Format: ";;;"}, nil), ""},
 		{"french.csv", "nom,Xlongitude,Ylatitude\nParis,2.35,48.85\n", ""},
 		{"decomposed.csv", "Gro\u0308sse,lon,lat\n1,8.5,50\n", ""},
 		{"unsigned.csv", "name,lon,lat\nLima,-77,-12\nCusco,-72,-13.5\nIca,75.7,-14\n", ""},

@@ -284,7 +284,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 			}
 		} else {
 			isComplete := t.readPoint(&x, &y, cells)
-			t.hemispheres.Apply(&x, &y, r.Line)
+			t.hemispheres.Apply(&x, &y, func(column int) []byte { return cells[column] }, r.Line)
 			if isComplete {
 				f.WKB = locate.AppendPoint(f.WKB, x.Value, y.Value)
 			}

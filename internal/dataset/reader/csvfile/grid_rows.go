@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
@@ -103,7 +104,10 @@ func (t *table) hasPosition(r Row) bool {
 	if t.at.wkt >= 0 && !t.isPair(r.Cells) {
 		return locate.IsGeometry(r.Cells[t.at.wkt])
 	}
-	return t.readPoint(&x, &y, r.Cells)
+	if !t.readPoint(&x, &y, r.Cells) {
+		return false
+	}
+	return t.projected || (math.Abs(x.Value) <= 360 && math.Abs(y.Value) <= 90) // the sum of some degrees is usually beyond that
 }
 
 // isTotals reports whether a row is the totals row of an Excel table, or has a sum and no position of its own.

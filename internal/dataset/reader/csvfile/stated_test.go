@@ -50,6 +50,43 @@ func TestStatedHemisphereIsApplied(t *testing.T) {
 	}
 }
 
+func TestColumnOfHemispheresIsApplied(t *testing.T) {
+	const west = "Point [-99.5,19.5]"
+	const both = "Point [-99.5,-19.5]"
+	const asWritten = "Point [99.5,19.5]"
+	for _, test := range []struct{ text, want, says string }{
+		{"lat,N/S,lon,E/W\n19.5,S,99.5,W\n19.5,N,99.5,E\n19.5,,99.5,w", both + " " + asWritten + " " + west, `column "E/W" says west`},
+		{"lat,dir,lon,dir2\n19.5,N,99.5,West", west, `"dir2" says`},
+		{"lat,lon,EW\n19.5,99.5,W", west, "says west"},
+		{"NS,EW,name,lat,lon\nS,W,a,19.5,99.5", both, "says west"},
+		{"lon_dir,name,lat,lon\nW,a,19.5,99.5", west, "says west"},
+		{"GPSLatitudeRef,GPSLongitudeRef,lat,lon\nS,W,19.5,99.5", both, "says west"},
+		{"hemisphere,lat,lon\nSW,19.5,99.5\nWestern,19.5,99.5", both + " " + west, "says west"},
+		{"latitud,longitud,hemisferio\n19.5,99.5,O", west, "says west"},
+		{"hemisphere,lat_lon\nW,\"19.5, 99.5\"", west, "says west"},
+
+		{"lat,lon,E/W\n19.5,-99.5,W\n19.5,99.5,E", west + " " + asWritten, ""},
+		{"lat,lon,E/W\n19.5,99.5 E,W", asWritten, ""},
+		{"lat,lon,direction\n19.5,99.5,W", asWritten, ""},
+		{"E/W,lat,lon\nW,19.5,-99.5", west, ""},
+
+		{"E/W,name,lat,lon\nW,a,19.5,99.5", "", "error: may have the hemispheres"},
+		{"NS,EW,lat,lon\nS,W,19.5,-99.5", "", "error: only some coordinates have a minus sign"},
+		{"lat,lon,E/O\n19.5,99.5,O", "", "error: can mean east or west"},
+	} {
+		t.Run(test.text, func(t *testing.T) {
+			got := read(t, test.text, reader.Options{Dialect: dialects.Newest})
+			got.Says(test.says)
+			if got.Err == nil && strings.Join(got.Geometries, " ") != test.want {
+				t.Errorf("got %q, want %s", got.Geometries, test.want)
+			}
+		})
+	}
+	if got := read(t, "lat,lon,EW\n19.5,99.5,W", reader.Options{Dialect: dialects.Workbooks}); !slices.Equal(got.Geometries, []string{asWritten}) {
+		t.Errorf("a stored version: got %q, %v", got.Geometries, got.Err)
+	}
+}
+
 func TestFurtherNamesOfCoordinates(t *testing.T) {
 	for _, text := range []string{
 		"Ylatitude,Xlongitude\n48.5,2.5", "coordonneesXY\n\"[2.5, 48.5]\"", "La\u0308ngengrad,Breitengrad\n2.5,48.5", "\u7d93\ufa01,\u7def\ufa01\n2.5,48.5",

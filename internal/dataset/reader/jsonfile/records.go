@@ -100,6 +100,8 @@ type recordReader struct {
 	projected   bool
 	at          location
 	hemispheres locate.Hemispheres
+	// paths are those of the members in the sample.
+	paths []string
 
 	// count is the number of records. Of those, so many have the members of the location, and so many no position.
 	count, withMembers, withoutPosition int
@@ -154,9 +156,13 @@ func (r *recordReader) findHemispheres() (err error) {
 	}
 	x := locate.Heading{Name: cmp.Or(r.at.wkt, r.at.pair, r.at.x)}
 	y := locate.Heading{Name: cmp.Or(r.at.wkt, r.at.pair, r.at.y)}
-	r.hemispheres, err = locate.StatedHemispheres(r.options, x, y, r.sample.paths())
+	r.paths = r.sample.paths()
+	r.hemispheres, err = locate.StatedHemispheres(r.options, x, y, r.paths)
 	return err
 }
+
+// textAt returns the value of the current record at one of r.paths.
+func (r *recordReader) textAt(path int) []byte { return rawjson.Plain(memberAt(r.out, r.paths[path])) }
 
 func (r *recordReader) read() error {
 	if r.layout == sequence {
@@ -179,7 +185,7 @@ func (r *recordReader) read() error {
 // entries that were skipped, and of records without coordinates.
 func (r *recordReader) finish() error {
 	if r.count > 0 && r.withMembers == 0 {
-		return fmt.Errorf("no record has %s; %s; if the file has changed, run %s", r.at, r.sample.describe(), reader.UpdateCommand)
+		return reader.NoGeometryError(fmt.Sprintf("no record has %s; %s; if the file has changed, run %s", r.at, r.sample.describe(), reader.UpdateCommand))
 	}
 	r.warn("no_position", r.withoutPosition, "record has", "records have", "no position; served without a geometry")
 	r.warn("no_record", r.leftOut, "member is", "members are", "left out, because a record has to be an object")
@@ -347,7 +353,7 @@ func (r *recordReader) leaveOutGeometry(record, value []byte) {
 
 func (r *recordReader) readPoint(east, north []byte) {
 	if readCoordinate(&r.x, east, r.projected, "EW") && readCoordinate(&r.y, north, r.projected, "NS") {
-		r.hemispheres.Apply(&r.x, &r.y, 0)
+		r.hemispheres.Apply(&r.x, &r.y, r.textAt, 0)
 		r.wkb = locate.AppendPoint(r.wkb[:0], r.x.Value, r.y.Value)
 		r.feature.WKB = r.wkb
 	}

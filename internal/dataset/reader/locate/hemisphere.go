@@ -51,8 +51,11 @@ type Heading struct {
 	Units string
 }
 
-// Hemispheres gives coordinates the signs that their headings state. The zero value changes nothing.
-type Hemispheres struct{ x, y hemisphere }
+// Hemispheres gives coordinates the signs that their headings or other columns state. The zero value changes nothing.
+type Hemispheres struct {
+	x, y    hemisphere
+	letters letterColumns
+}
 
 // hemisphere is that of one axis.
 type hemisphere struct {
@@ -71,6 +74,7 @@ func StatedHemispheres(o reader.Options, x, y Heading, columns []string) (h Hemi
 	if o.Dialect < dialects.StatedHemispheres || IsProjected(o) {
 		return h, nil
 	}
+	h.letters = findLetterColumns(x.Name, y.Name, columns)
 	xWords := words(o.Normalize(x.Name + " " + x.Units))
 	yWords := words(o.Normalize(y.Name + " " + y.Units))
 	var across, along direction
@@ -141,22 +145,34 @@ func hasOpposite(name string, columns []string, own, opposite direction) bool {
 	})
 }
 
-// Apply makes a position negative where its headings say so. `line` is 0 if lines mean nothing.
-func (h *Hemispheres) Apply(x, y *Coordinate, line int) {
+// Apply makes a position negative where its headings or its row say so. valueOf returns the row's text in one of the columns
+// that StatedHemispheres got. `line` is 0 if lines mean nothing.
+func (h *Hemispheres) Apply(x, y *Coordinate, valueOf func(column int) []byte, line int) {
+	h.letters.apply(x, y, valueOf)
 	h.x.apply(x, line)
 	h.y.apply(y, line)
 }
 
+func (c *Coordinate) hasMinus() bool { return len(c.JSON) > 0 && !c.hasLetter && c.Value < 0 }
+
+// negate makes a coordinate negative unless it states its own sign, and reports whether it did.
+func (c *Coordinate) negate() bool {
+	if len(c.JSON) == 0 || c.hasLetter || c.Value <= 0 {
+		return false
+	}
+	c.Value = -c.Value
+	c.JSON = slices.Insert(c.JSON, 0, '-')
+	return true
+}
+
 func (h *hemisphere) apply(c *Coordinate, line int) {
 	switch {
-	case h.side == "", len(c.JSON) == 0, c.hasLetter, c.Value == 0:
+	case h.side == "":
 		return
-	case c.Value < 0:
+	case c.hasMinus():
 		h.signed++
-	default:
+	case c.negate():
 		h.unsigned++
-		c.Value = -c.Value
-		c.JSON = slices.Insert(c.JSON, 0, '-')
 	}
 	if h.signed > 0 && h.unsigned > 0 {
 		h.conflict = cmp.Or(h.conflict, line)
@@ -183,5 +199,5 @@ func (h *Hemispheres) Report(warn func(reader.Warning)) error {
 			Message: fmt.Sprintf("the heading of %.100q says %s, so those degrees are read as negative", axis.column, axis.side),
 		})
 	}
-	return nil
+	return h.letters.report(warn)
 }

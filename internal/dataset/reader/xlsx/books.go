@@ -23,6 +23,8 @@ type values struct {
 	key     valuesKey
 	formats []cellFormat // by style
 	strings sharedStrings
+	// conditionalMasks has the numbers of the conditional formats that can hide values.
+	conditionalMasks map[int]bool
 }
 
 // valuesKey identifies a file by its path, because a checksum is easy to forge. The checksums notice an edit.
@@ -46,6 +48,7 @@ func (b *Books) open(in reader.Input) (*openBook, error) {
 	if err != nil {
 		return nil, err
 	}
+	w.appliesMasks = !in.ForReview // a review compares all of a file
 	key := valuesKey{in.DiskPath, in.Size, checksumOf(w.stylesPart), checksumOf(w.stringsPart), w.rules}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -66,10 +69,18 @@ func (b *Books) open(in reader.Input) (*openBook, error) {
 func (w *openBook) readValues() (err error) {
 	w.values = &values{}
 	if w.stylesPart != nil {
-		w.formats, err = readFormats(w.stylesPart, w.rules)
+		err = w.readFormats(w.stylesPart, w.rules)
 	}
 	if err == nil && w.stringsPart != nil {
 		w.strings, err = readSharedStrings(w.stringsPart, w.rules)
 	}
 	return err
+}
+
+// formatOf returns the format of a style, or General if there is no such style.
+func (v *values) formatOf(style int) cellFormat {
+	if style < 0 || style >= len(v.formats) {
+		return cellFormat{}
+	}
+	return v.formats[style]
 }

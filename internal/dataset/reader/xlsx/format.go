@@ -20,6 +20,8 @@ type cellFormat struct {
 	sections []section
 	// showsFractions means that the numbers are no integers, even if one happens to be.
 	showsFractions bool
+	// textMask is nil if texts are shown.
+	textMask *mask
 }
 
 // section is the part of a format for some numbers, such as the negative ones.
@@ -34,6 +36,8 @@ type section struct {
 	code []rune
 	// hemisphere is the letter N, S, E or W if the section shows one, or 0.
 	hemisphere byte
+	// mask is nil if the section shows the number.
+	mask *mask
 }
 
 const (
@@ -41,8 +45,8 @@ const (
 	optionalDigit rune = -2
 )
 
-// readFormats returns the number format of each style.
-func readFormats(part *zip.File, r rules) ([]cellFormat, error) {
+// readFormats reads the number formats of the styles, and those of the conditional formats.
+func (v *values) readFormats(part *zip.File, r rules) error {
 	var styles struct {
 		Formats []struct {
 			ID   int    `xml:"numFmtId,attr"`
@@ -51,31 +55,42 @@ func readFormats(part *zip.File, r rules) ([]cellFormat, error) {
 		Cells []struct {
 			Format int `xml:"numFmtId,attr"`
 		} `xml:"cellXfs>xf"`
+		Conditional []struct {
+			Format struct {
+				Code string `xml:"formatCode,attr"`
+			} `xml:"numFmt"`
+		} `xml:"dxfs>dxf"`
 	}
 	if err := decodePart(part, r, &styles); err != nil {
-		return nil, err
+		return err
 	}
 	custom := map[int]cellFormat{}
 	for _, f := range styles.Formats {
 		switch {
 		case r.isBounded() && len(f.Code) > maxFormatBytes:
-			return nil, limitError(fmt.Sprintf("a number format is longer than its limit of %d bytes; delete it", maxFormatBytes))
+			return limitError(fmt.Sprintf("a number format is longer than its limit of %d bytes; delete it", maxFormatBytes))
 		case r.showsValues():
 			custom[f.ID] = parseFormat(f.Code)
 		default:
 			custom[f.ID] = cellFormat{sections: []section{parseStoredFormat(f.Code)}}
 		}
 	}
-	formats := make([]cellFormat, len(styles.Cells))
+	v.formats = make([]cellFormat, len(styles.Cells))
 	for i, style := range styles.Cells {
 		format, isKnown := custom[style.Format]
 		if !isKnown {
 			format = builtInFormat(style.Format)
 			custom[style.Format] = format
 		}
-		formats[i] = format
+		v.formats[i] = format
 	}
-	return formats, nil
+	v.conditionalMasks = map[int]bool{}
+	for i, style := range styles.Conditional {
+		if code := style.Format.Code; r.showsValues() && (len(code) > maxFormatBytes || parseFormat(code).hasMask()) {
+			v.conditionalMasks[i] = true
+		}
+	}
+	return nil
 }
 
 // builtInFormat returns a format that a workbook names only by its number (ECMA-376, part 1, 18.8.30). Those from 27 on
@@ -117,7 +132,7 @@ func (f cellFormat) sectionFor(v float64) *section {
 func (f cellFormat) appendShown(out []byte, v float64, from1904 bool) ([]byte, csvfile.CellType) {
 	s := f.sectionFor(v)
 	if !s.hasDate && !s.hasTime {
-		out, kind := s.appendNumber(out, roundToShown(v), from1904)
+		out, kind := s.appendRounded(out, v)
 		if kind.Has(csvfile.NumberCell) && f.showsFractions {
 			kind |= csvfile.DecimalCell
 		}
@@ -138,16 +153,20 @@ func (f cellFormat) appendShown(out []byte, v float64, from1904 bool) ([]byte, c
 	return s.appendNumber(out, v, from1904)
 }
 
-// roundToShown rounds to the 15 digits that Excel shows, so that 0.07*100 is 7. An integer keeps all digits: a program may
-// have written an id.
-func roundToShown(v float64) float64 {
+// appendRounded adds a number that is no date or time, with the 15 digits that Excel shows, so that 0.07*100 is 7. An integer
+// keeps all digits: a program may have written an id.
+func (s *section) appendRounded(out []byte, v float64) ([]byte, csvfile.CellType) {
 	const shownDigits = 15
 	if v == math.Trunc(v) {
-		return v
+		return s.appendNumber(out, v, false)
 	}
-	var buffer [32]byte
-	rounded, _ := strconv.ParseFloat(string(strconv.AppendFloat(buffer[:0], v, 'e', shownDigits-1, 64)), 64) // it is a number
-	return rounded
+	begin := len(out)
+	out = strconv.AppendFloat(out, v, 'g', shownDigits, 64)
+	if s.code == nil && !slices.Contains(out[begin:], 'e') { // this is how nearly all numbers end up, so it is not formatted twice
+		return out, csvfile.NumberCell
+	}
+	rounded, _ := strconv.ParseFloat(string(out[begin:]), 64) // it is a number
+	return s.appendNumber(out[:begin], rounded, false)
 }
 
 const (

@@ -12,11 +12,26 @@ import (
 
 // parseFormat reads a format code (ECMA-376, part 1, 18.8.31).
 func parseFormat(code string) (f cellFormat) {
-	parser := nfp.NumberFormatParser()
-	sections := slices.DeleteFunc(parser.Parse(simplify(code)), func(s nfp.Section) bool { return s.Type == nfp.TokenSectionText })
-	for i, parsed := range sections {
-		s, showsFractions := parseSection(parsed.Items)
+	sections := splitSections(code)
+	if at := slices.IndexFunc(sections, showsText); at >= 0 {
+		sections = sections[:at]
+	} else if len(sections) > textSection {
+		f.textMask = maskOf(sections[textSection])
+		sections = sections[:textSection]
+	}
+	showsNumbers := false
+	var exact []int // the sections for a single number
+	for i, source := range sections {
+		s, showsFractions := parseSection(tokensOf(source))
 		f.showsFractions = f.showsFractions || showsFractions
+		if !s.hasDate && !s.hasTime {
+			s.mask = maskOf(source)
+		}
+		showsNumbers = showsNumbers || s.mask == nil
+		isForZero := i == 2 && s.applies == nil && !strings.ContainsAny(sections[0]+sections[1], "<=>")
+		if isForZero || strings.Contains(source, "[=") {
+			exact = append(exact, i)
+		}
 		switch {
 		case s.applies != nil, i == len(sections)-1:
 		case i == 1:
@@ -28,7 +43,48 @@ func parseFormat(code string) (f cellFormat) {
 		}
 		f.sections = append(f.sections, s)
 	}
+	if showsNumbers { // a blank or a dash for zero, as accountants write it, hides nothing
+		for _, i := range exact {
+			f.sections[i].mask = nil
+		}
+	}
 	return f
+}
+
+// formatToken matches one token of a format: a literal in quotes or after a backslash, a space as wide as a character, a
+// fill, a colour or locale in brackets, a word, or one character.
+var formatToken = lazyregexp.New(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|am/pm|e[+-]|.`)
+
+// textSection is the position of the section for text, unless an earlier one has the placeholder @.
+const textSection = 3
+
+// splitSections returns the sections of a format, also the empty ones. An empty format is General, and has none.
+func splitSections(code string) (sections []string) {
+	if code == "" {
+		return nil
+	}
+	begin := 0
+	for _, token := range formatToken().FindAllStringIndex(code, -1) {
+		if code[token[0]] == ';' {
+			sections = append(sections, code[begin:token[0]])
+			begin = token[1]
+		}
+	}
+	return append(sections, code[begin:])
+}
+
+func showsText(section string) bool {
+	return slices.Contains(formatToken().FindAllString(section, -1), "@")
+}
+
+// tokensOf parses one section.
+func tokensOf(section string) []nfp.Token {
+	parser := nfp.NumberFormatParser()
+	parsed := parser.Parse(simplify(section))
+	if len(parsed) == 0 {
+		return nil
+	}
+	return parsed[0].Items
 }
 
 // simplified matches what simplify rewrites, and the escapes and brackets that it must not look into.

@@ -34,6 +34,7 @@ func TestRowsBelowTheTable(t *testing.T) {
 			rows: [][]any{{nil, nil, nil, workbook.Formatted{Value: 15.1, Formula: "SUM(D2:D3)"}, workbook.Formatted{Value: 103.1, Formula: "SUM(E2:E3)"}}},
 			says: "line 4: left out, as a row of totals",
 		},
+		"pasted sums":        {rows: [][]any{{"Total", nil, nil, 15.1, 103.1}}, says: "line 4: left out, as a note or a sum"},
 		"totals of a table":  {rows: [][]any{{"Mean", nil, nil, 7.55, 51.55}}, table: "A1:E4", says: "line 4: left out, as a row of totals"},
 		"note in the margin": {rows: [][]any{{nil, nil, nil, nil, nil, nil, "check"}}, says: "line 4: values beside the table"},
 

@@ -213,7 +213,7 @@ func TestPartInMemoryIsLimitedTo256MiB(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, stringsErr := readSharedStrings(archive.File[0], dialects.Newest)
-		_, stylesErr := readFormats(archive.File[0], dialects.Newest)
+		stylesErr := new(values).readFormats(archive.File[0], dialects.Newest)
 		if exceedsALimit(stringsErr) != refused || exceedsALimit(stylesErr) != refused {
 			t.Errorf("%d bytes: the strings give %v, and the styles %v", size, stringsErr, stylesErr)
 		}

@@ -42,6 +42,8 @@ type rowParser struct {
 	// width reaches to the current row's last cell with a value or a formula.
 	width int
 	text  []byte // of the current row's cells, except for shared strings
+	// masked counts the values of the current row that their formats hide.
+	masked int
 	// formula is that of the current cell.
 	formula []byte
 	// hasResults means that a formula so far has another result than 0.
@@ -52,11 +54,11 @@ func newRowParser(s *sheet) *rowParser {
 	return &rowParser{elements: newElements(s.part, s.book.rules), book: s.book, area: s.area}
 }
 
-// nextItem moves to the next element outside the rows. It skips what has neither rows, columns, merged cells nor tables.
+// nextItem moves to the next element outside the rows. It skips the sections that say nothing about values.
 func (r *rowParser) nextItem() bool {
 	const sectionDepth = 2
 	for r.within(0) {
-		isKnown := r.is("sheetData") || r.is("cols") || r.is("mergeCells") || r.is("tableParts")
+		isKnown := r.is("sheetData") || r.is("cols") || r.is("mergeCells") || r.is("tableParts") || r.hasConditions()
 		if r.depth != sectionDepth || isKnown || !r.rules.showsValues() {
 			return true
 		}
@@ -65,9 +67,17 @@ func (r *rowParser) nextItem() bool {
 	return false
 }
 
+// hasConditions reports whether the current element may have conditional formats that count.
+func (r *rowParser) hasConditions() bool {
+	return r.rules.showsValues() && (r.is("conditionalFormatting") || r.is("extLst"))
+}
+
 func (r *rowParser) next() *storedRow {
 	for r.nextItem() {
-		if r.is("row") {
+		switch {
+		case r.hasConditions():
+			r.skip()
+		case r.is("row"):
 			r.readRow()
 			return &r.row
 		}
@@ -79,6 +89,7 @@ func (r *rowParser) next() *storedRow {
 func (r *rowParser) readRow() {
 	r.row = storedRow{rowHeader: readRowHeader(r.elements, r.row.rowHeader), cells: r.row.cells[:0]}
 	r.width = 0
+	r.masked = 0
 	r.text = r.text[:0]
 	c := cellHeader{column: -1}
 	for depth := r.depth; r.child(depth); {
@@ -134,7 +145,11 @@ func (r *rowParser) readValue(c cellHeader) ([]byte, csvfile.CellType) {
 	if c.kind == textValue && !hasInline {
 		r.text = finishText(r.text, begin, e)
 	}
+	hiding := r.maskOfCell(c, r.text[begin:])
 	text, kind := r.convert(c, begin)
+	if hiding != nil {
+		text, kind = r.applyMask(hiding, c.column, text)
+	}
 	return text, kind | formula
 }
 
@@ -158,10 +173,7 @@ func (r *rowParser) convert(c cellHeader, begin int) ([]byte, csvfile.CellType) 
 	book := r.book
 	stored := r.text[begin:]
 	kind := csvfile.UntypedCell
-	var format cellFormat
-	if c.style >= 0 && c.style < len(book.formats) {
-		format = book.formats[c.style]
-	}
+	format := book.formatOf(c.style)
 	switch c.kind {
 	case sharedValue:
 		text, found := book.strings.at(integer(bytes.TrimSpace(stored)))

@@ -36,6 +36,9 @@ type sheet struct {
 	// hasPlaceholders means that the results of the formulas are not real.
 	hasPlaceholders bool
 	cache           rowCache
+	// masked counts the values that their formats hide. hasConditionalMask means that a conditional format may hide more.
+	masked, firstMaskedRow int
+	hasConditionalMask     bool
 
 	skipsHiddenRows bool
 }
@@ -97,6 +100,8 @@ func (s *sheet) survey(ctx context.Context, area string) (err error) {
 			s.noteMerged(e)
 		case e.is("tablePart"):
 			hasTables = true
+		case parser.hasConditions():
+			s.noteConditions(e)
 		}
 	}
 	slices.SortFunc(s.merged, func(a, b cellrange.Range) int { return cmp.Compare(a.Top, b.Top) })
@@ -175,6 +180,10 @@ func (s *sheet) noteRow(parser *rowParser) error {
 			s.rowsBelow++
 		}
 		return nil
+	}
+	if parser.masked > 0 && row.number >= s.area.Top {
+		s.masked += parser.masked
+		s.firstMaskedRow = cmp.Or(s.firstMaskedRow, row.number)
 	}
 	s.cache.add(row, &s.book.cacheRoom)
 	s.width = max(s.width, parser.width)

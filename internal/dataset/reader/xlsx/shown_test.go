@@ -25,6 +25,7 @@ func TestCellsGiveWhatExcelShowsExceptInStoredVersions(t *testing.T) {
 		"two forms":  {[]any{raw(`t="inlineStr"><v>12</v><is><t>12</t></is>`), raw(`t="inlineStr"><is><t>1.</t></is><v>1.0</v>`)}, `"12" "1."`, `"1212" "1.1.0"`},
 		"extension":  {[]any{raw(`><v>1</v><extLst><ext><v>2</v></ext></extLst>`)}, "1", "12"},
 		"15 digits":  {[]any{7.000000000000001, 0.30000000000000004, 1234567890123456.0}, "7 0.3 1234567890123456", "7.000000000000001 0.30000000000000004 1234567890123456"},
+		"exponents":  {[]any{0.00001234, 999999999999999.9}, "0.00001234 1000000000000000", "0.00001234 999999999999999.9"},
 		"new error":  {[]any{1, raw(`t="e"><v>#SPILL!</v>`)}, "1 null", `"1" "#SPILL!"`},
 		"day 0":      {[]any{formatted(47485, "d/m/y"), formatted(0, "d/m/y")}, `"2030-01-02" null`, `"2030-01-02" "1900-01-00"`},
 		"24:00":      {[]any{formatted(1, "h:mm")}, `"00:00:00"`, `"1900-01-01T00:00:00"`},

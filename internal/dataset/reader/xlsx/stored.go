@@ -6,7 +6,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
-	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // This file reads cells before dialects.ShownValues, so that stored versions are served as they were.
@@ -48,10 +47,6 @@ func (f cellFormat) appendStored(out []byte, v float64, from1904 bool) ([]byte, 
 	out, kind := f.sectionFor(v).appendNumber(out, v, from1904)
 	return out, kind & (csvfile.TextCell | csvfile.NumberCell)
 }
-
-// formatToken matches one token of a format: a literal in quotes or after a backslash, a space as wide as a character, a
-// fill, a colour or locale in brackets, a word, or one character.
-var formatToken = lazyregexp.New(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|am/pm|e[+-]|.`)
 
 // parseStoredFormat reads the first section of a format, which is that for positive numbers.
 func parseStoredFormat(format string) (f section) {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/klauspost/compress/flate"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 )
 
@@ -24,6 +26,8 @@ type openBook struct {
 	produced int64
 	// awaitsCalculation means that the workbook asks to be calculated when it is opened.
 	awaitsCalculation bool
+	// appliesMasks means that a value which its format hides is not read.
+	appliesMasks bool
 	// from1904 means that dates count from 1904, as old versions of Excel for the Mac did, and not from 1900.
 	from1904                bool
 	stylesPart, stringsPart *zip.File // either may be nil
@@ -38,6 +42,7 @@ func openWorkbook(file reader.File, r rules) (*openBook, error) {
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, damaged(err)
 	}
+	archive.RegisterDecompressor(zip.Deflate, flate.NewReader) // it is faster than the standard library's
 	limit := uint64(min(max(maxRatio*file.Size, minUnpacked), maxUnpacked))
 	w := &openBook{parts: map[string]*zip.File{}, rules: r, limit: limit, cacheRoom: maxCached}
 	room := limit

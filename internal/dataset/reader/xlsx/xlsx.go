@@ -36,6 +36,9 @@ func (b *Books) Read(ctx context.Context, in reader.Input, out reader.Sink) erro
 	if err := s.review(in, out.Warn); err != nil {
 		return err
 	}
+	if err := s.reportMasks(out.Warn); err != nil {
+		return err
+	}
 	table := s.table()
 	if s.skipsHiddenRows {
 		table.SkippedRows = s.hiddenRows
@@ -95,7 +98,7 @@ func (w *openBook) chooseSheet(ctx context.Context, in reader.Input, warn func(r
 	if in.Table != "" {
 		at := slices.IndexFunc(w.sheets, func(s *sheet) bool { return in.SameName(s.name, in.Table) })
 		if at < 0 {
-			return nil, fmt.Errorf("it has no sheet %.100q; set table (--table) to one of %s", in.Table, namesOf(w.sheets))
+			return nil, w.missingSheetError(in.Table)
 		}
 		return w.sheets[at], w.sheets[at].survey(ctx, in.Range)
 	}
@@ -141,6 +144,14 @@ func checkHiddenSheets(ctx context.Context, in reader.Input, visible *sheet, hid
 		}
 	}
 	return nil
+}
+
+func (w *openBook) missingSheetError(name string) error {
+	err := fmt.Errorf("it has no sheet %.100q; set table (--table) to one of %s", name, namesOf(w.sheets))
+	if len(w.sheets) == 0 {
+		return err
+	}
+	return reader.Ask(err, reader.Trial{"table": w.sheets[0].name})
 }
 
 func namesOf(sheets []*sheet) string {
