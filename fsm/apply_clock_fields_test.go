@@ -41,7 +41,7 @@ func keptFields() []string {
 		"Delivery.SetAside.Event.At", "Deployment.Approvals.At", "Deployment.CommittedAt", "Deployment.CompletedAt",
 		"Deployment.History.At", "Deployment.Updated", "Environment.Active.At", "Environment.LastOutcome.At",
 		"Environment.Operation.Approvals.At", "Token.Created", "layerTimes.Layers.Updated", "rollbackRecord.Outcome.At",
-		"Deployment.suspended.At", "Environment.LayerHolds.Since", "Deployment.Decisions.At",
+		"Deployment.suspended.At", "Environment.LayerHolds.Since", "Deployment.Decisions.At", "TestResult.At",
 		// Limits that users chose, or were told of.
 		"Delivery.Again.EarlierBegins", "Delivery.Again.Until", "Delivery.SetAside.Event.EarlierBegins",
 		"Delivery.SetAside.Event.Until", "Environment.Pause.Until", "Environment.Pause.all.Pauses.Until",

@@ -234,7 +234,7 @@ func TestEveryRestorePausesUntilAnybodyResumes(t *testing.T) {
 	backup := same.save()
 	for name, l := range map[string]*lab{"the same cluster": same, "a new cluster": newRestoreLab(t, "other", "lab")} {
 		for range 2 {
-			l.ok(l.restore(l.bringBackup(backup, 1000), false))
+			l.ok(l.restore(l.bringBackup(backup, 1000), true))
 			if pauses := l.state.Meta().Freeze.All(); len(pauses) != 1 || pauses[0].Actor != fsm.RestoreActor {
 				t.Errorf("%s has the pauses %+v", name, pauses)
 			}

@@ -232,7 +232,7 @@ func TestSnapshotInfo(t *testing.T) {
 			"upload": 2, "node": 2, "hold": 2, "request": 2, "audit": 2, "token": 2, "session": 2,
 			"reservation": 2, "outage": 2, "event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
 			"layer_times": 2, "layer_rows": 2, "rollback": 2, "removed_node": 2, "captured_table": 2, "capture": 2,
-			"settings_file": 2, "erasure": 2, "commit_graph": 2, "refusal": 2,
+			"settings_file": 2, "erasure": 2, "commit_graph": 2, "refusal": 2, "test_result": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
 	}

@@ -39,7 +39,7 @@ func TestAutomaticRollbackKeepsLayerPrivate(t *testing.T) {
 func TestDefaultEnvironmentStays(t *testing.T) {
 	t.Parallel()
 	free := harness.Section{"RequiresApproval": false}
-	c := harness.Start(t, harness.Options{Environments: []string{"prod", "test"}, Policies: map[string]harness.Section{"prod": free, "test": free, "draft": free}})
+	c := harness.Start(t, harness.Options{Environments: []string{"prod", "test"}, Policies: map[string]harness.Section{"prod": free, "test": free}})
 	c.AwaitServed("prod", c.Repo.Commits()[0])
 	c.Repo.WriteMetadata("draft", harness.Layer{ID: "cities", Title: "Cities", Source: "files"})
 	c.Repo.WriteSources("draft", "cities.geojson")
@@ -76,6 +76,9 @@ func addEnvironments(t *testing.T, n *harness.Node, names ...string) {
 	}
 	for _, name := range names {
 		settings["GitOps"].(harness.Section)["Environments"].(harness.Section)[name] = harness.Section{"Branch": "main"}
+		if policies, found := settings["GitOps"].(harness.Section)["DeploymentPolicies"].(harness.Section); found {
+			policies[name] = harness.Section{"RequiresApproval": false}
+		}
 	}
 	content, err = json.Marshal(settings)
 	if err := errors.Join(err, os.WriteFile(n.SettingsFile(), content, 0o600)); err != nil {
@@ -86,9 +89,12 @@ func addEnvironments(t *testing.T, n *harness.Node, names ...string) {
 // I40: a node with the settings of a Honua.Server that demanded credentials serves nothing to strangers, until Ogc.Access is set.
 func TestEnforcedAuthenticationMakesLayersPrivate(t *testing.T) {
 	t.Parallel()
-	c := harness.Start(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
-		settings["honua"] = harness.Section{"authentication": harness.Section{"enforce": true}}
-	}})
+	c := harness.Start(t, harness.Options{
+		Nodes: 1, Environments: []string{"prod"}, Policies: map[string]harness.Section{"prod": {"RequiresApproval": false, "MinimumRiskLevelForApproval": "High"}},
+		Adjust: func(_ *harness.Node, settings harness.Section) {
+			settings["honua"] = harness.Section{"authentication": harness.Section{"enforce": true}}
+		},
+	})
 	await := func(want int) {
 		t.Helper()
 		harness.Eventually(t, harness.DeployWithin, func() error {
@@ -99,8 +105,9 @@ func TestEnforcedAuthenticationMakesLayersPrivate(t *testing.T) {
 		})
 	}
 	await(http.StatusUnauthorized)
-	c.Repo.Write("environments/development/appsettings.json", `{"Ogc":{"Access":"public"}}`)
-	c.AwaitServed("development", c.Repo.Commit("Decide"))
+	c.Repo.Write("environments/prod/appsettings.json", `{"Ogc":{"Access":"public"}}`)
+	commit := c.Repo.Commit("Decide")
+	c.Accept(awaitState(t, c, "prod", commit, "AwaitingApproval").ID).Expect(t, 0)
 	await(http.StatusOK)
 }
 

@@ -100,7 +100,7 @@ func (a *randomAuthor) changes() map[string]func() {
 		"rollback":     nil,
 		"override":     func() { a.repo.Write(ownFolder+"layers/override.yaml", csvLayer("parts", a.name(), "/parts/*.csv")) },
 		"settings": func() {
-			a.repo.Write(ownFolder+"appsettings.json", fmt.Sprintf(`{"Ogc": {"DefaultLimit": %d}}`, 2+a.random.IntN(5)))
+			a.repo.Write(ownFolder+"appsettings.json", fmt.Sprintf(`{"Ogc": {"Access": "public", "DefaultLimit": %d}}`, 2+a.random.IntN(5)))
 		},
 		"include": func() {
 			id := a.name()

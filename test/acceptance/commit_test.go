@@ -146,7 +146,7 @@ func checkLogs(t *testing.T, c *harness.Cluster, before, commit string) {
 		"[Information] Commit by: " + harness.Author,
 		"[Information] Message: Add layer capitals",
 		"[Information] Changed files: 1",
-		"[Information] Found 2 relevant files for environment 'development'",
+		"[Information] Found 3 relevant files for environment 'development'",
 	} {
 		if !strings.Contains(all.String(), line) {
 			t.Errorf("nobody logs %q", line)

@@ -68,7 +68,7 @@ func (s *testedSite) run(shell *pages.Shell, command string) string {
 // expect runs a command, and checks its exit code and a part of its output.
 func (s *testedSite) expect(shell *pages.Shell, command, code, text string) {
 	s.t.Helper()
-	if out := s.run(shell, command+" 2>&1; echo exit $?"); !strings.HasSuffix(out, "exit "+code) || !strings.Contains(out, text) {
+	if out := s.run(shell, command+" 2>&1 && echo exit 0 || echo exit $?"); !strings.HasSuffix(out, "exit "+code) || !strings.Contains(out, text) {
 		s.t.Errorf("%s: want exit %s and %q, got:\n%s", command, code, text, out)
 	}
 }
@@ -85,7 +85,7 @@ func (s *testedSite) addLayer(id string) (commit string) {
 	commit = s.push(`mkdir -p data && printf 'name,lon,lat\n` + id + `,8.5,47.5\n' > data/` + id + ".csv && honua layer add data/" + id + ".csv")
 	awaitState(s.t, s.Cluster, "staging", commit, "Completed")
 	s.run(&s.admin, "honua environment sync production --async")
-	s.run(&s.approver, "honua environment sync production >/dev/null; honua deployment approve -e production --async --commit "+commit)
+	s.run(&s.approver, "honua environment sync production >/dev/null && honua deployment approve -e production --async --commit "+commit)
 	awaitState(s.t, s.Cluster, production, commit, "Pending")
 	return commit
 }

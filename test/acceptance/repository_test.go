@@ -19,6 +19,7 @@ func trail(name string) string {
 // writeTrails writes a configuration into a folder whose only layer is a pattern of files outside environments/.
 func writeTrails(r *harness.Repo, folder string) {
 	r.Write(folder+"environments/development/metadata.json", `{"include":["layers/*.yaml"]}`)
+	r.Write(folder+"environments/development/appsettings.json", `{"Ogc": {"Access": "public"}}`)
 	r.Write(folder+"environments/common/layers/trails.yaml",
 		"services: [{id: maps, layers: [{id: trails, title: Trails, datasource: trails}]}]\ndatasources: [{id: trails, type: GeoJSON, path: '/trails/**/*.geojson'}]\n")
 	r.Write(folder+"trails/north/a.geojson", trail("Ridge"))

@@ -53,7 +53,7 @@ func TestPagesAfterARollback(t *testing.T) {
 // A layer's page shows only the active version, whether the browser's cache has an earlier one, or the node still serves it.
 func TestLayerPageNeverShowsAnEarlierVersion(t *testing.T) {
 	c := harness.Start(t, harness.Options{Nodes: 1})
-	c.Repo.Write("environments/development/appsettings.json", `{"ResponseCaching": {"Enabled": true, "MaxAgeSeconds": 3600}}`)
+	c.Repo.Write("environments/development/appsettings.json", `{"Ogc": {"Access": "public"}, "ResponseCaching": {"Enabled": true, "MaxAgeSeconds": 3600}}`)
 	for _, name := range []string{"Oldtown", "Righton", "Wrongham"} {
 		c.Repo.WriteCities("development", name, 3)
 		c.AwaitServed("development", c.Repo.Commit(name))

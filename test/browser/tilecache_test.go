@@ -21,7 +21,7 @@ func TestMapShowsRestoredDataBehindACache(t *testing.T) {
 		} }`, port, c.Nodes[0].HTTP))
 	collections := fmt.Sprintf("http://127.0.0.1:%d/ogc/collections/", port)
 	const dir = "environments/production/"
-	c.Repo.Write(dir+"appsettings.json", `{"ResponseCaching":{"Enabled":true,"Public":true,"MaxAgeSeconds":86400}}`)
+	c.Repo.Write(dir+"appsettings.json", `{"Ogc":{"Access":"public"},"ResponseCaching":{"Enabled":true,"Public":true,"MaxAgeSeconds":86400}}`)
 	c.Repo.Write(dir+"datasources.json", `{"datasources":[
 		{"id":"small","type":"GeoJSON","path":"small.geojson"}, {"id":"large","type":"GeoJSON","path":"large.geojson"}]}`)
 	c.Repo.Write(dir+"metadata.json", `{"services":[{"id":"s","title":"s","layers":[

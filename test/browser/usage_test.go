@@ -66,7 +66,7 @@ func sampleSite(t *testing.T, samples map[string]string) string {
 // The samples of "Use this layer" run as they are. The console and the page of the layer show the same ones.
 func TestSamplesOfALayerRun(t *testing.T) {
 	c := harness.Start(t, harness.Options{Nodes: 1})
-	c.Repo.Write("environments/development/appsettings.json", `{"Cors": {"Enabled": true, "AllowedOrigins": ["*"]}}`)
+	c.Repo.Write("environments/development/appsettings.json", `{"Ogc": {"Access": "public"}, "Cors": {"Enabled": true, "AllowedOrigins": ["*"]}}`)
 	c.AwaitServed("development", c.Repo.Commit("Let other sites read the layers"))
 	p := openBrowser(t)
 

@@ -49,4 +49,5 @@ func (r *Repo) Mend(environment string) {
 	r.t.Helper()
 	r.WriteMetadata(environment)
 	r.WriteSources(environment, "cities.geojson")
+	r.Open(environment)
 }

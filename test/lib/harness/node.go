@@ -285,7 +285,8 @@ func (n *Node) Serves(environment, digest string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", n.ID, err)
 	}
-	if r.Code != http.StatusOK || r.Digest() != digest {
+	responds := r.Code == http.StatusOK || r.Code == http.StatusUnauthorized // the environment may be private
+	if !responds || r.Digest() != digest {
 		return fmt.Errorf("%s serves %.8s of %s (status %d), not %.8s", n.ID, r.Digest(), environment, r.Code, digest)
 	}
 	return nil

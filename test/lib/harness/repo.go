@@ -53,12 +53,18 @@ func NewRepo(t testing.TB, dir string, environments ...string) *Repo {
 		r.layers[environment] = []Layer{{ID: "cities", Title: "World Cities", Source: "files"}}
 		r.WriteMetadata(environment)
 		r.WriteSources(environment, "cities.geojson")
-		if !envname.IsProduction(environment) {
-			r.Write("environments/"+environment+"/appsettings.json", `{"Ogc": {"Access": "public"}}`)
-		}
+		r.Open(environment)
 	}
 	r.Commit("Begin")
 	return r
+}
+
+// Open makes an environment public that is private by default.
+func (r *Repo) Open(environment string) {
+	r.t.Helper()
+	if !envname.IsProduction(environment) {
+		r.Write("environments/"+environment+"/appsettings.json", `{"Ogc": {"Access": "public"}}`)
+	}
 }
 
 // Git runs git in the working tree and returns what it prints.

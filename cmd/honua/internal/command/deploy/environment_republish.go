@@ -22,7 +22,7 @@ func newEnvironmentRepublishCommand(s *cli.Session) *cobra.Command {
 		Short: "Publish what a rollback or a restore has withheld",
 		Long: `A rollback or a restore shows readers no more than they could see before it: a withdrawn column is left out, and a
 layer that was removed or filtered stays private. This command publishes those data, for the named layers or for all.
-honua environment show lists them. Layers that a commit has made private stay private.`,
+To list them, run honua environment show. Layers that a commit has made private stay private.`,
 		Example: `  honua environment republish production buses --reason "the layer was removed by mistake"`,
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
