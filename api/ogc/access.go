@@ -42,7 +42,7 @@ type privacy struct {
 	services []string
 	// outdated has the layers of which a later version shows less. Nobody may read them on this node.
 	outdated map[*registry.Layer]bool
-	// whole means that the environment is private as a whole, so that every request needs credentials.
+	// whole means that the environment is private as a whole, so that its lists need credentials too.
 	whole bool
 }
 
@@ -106,7 +106,9 @@ func (x *exchange) authorize() bool {
 	service, private := x.documents.private[layer]
 	public := exists && !private
 	if len(x.documents.private) > 0 || v.login || x.documents.whole {
-		if !x.authenticate(v.login || x.documents.whole || (named && !public), public) {
+		// A browser gets an empty page with a link to sign in, because a person with single sign-on has no password.
+		isClosed := x.documents.whole && !strings.Contains(x.r.Header.Get("Accept"), "text/html")
+		if !x.authenticate(v.login || isClosed || (named && !public), public) {
 			return false
 		}
 	}

@@ -22,8 +22,8 @@ func (a accessFiles) parse(dialect model.Dialect) Parsed {
 		{Path: DataSourcesPath("prod"), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.json"},{"id":"b","type":"GeoJSON","path":"data/b.json"},
 			{"id":"copy","type":"GeoJSON","path":"data/copy.json"},{"id":"db","type":"PostgreSQL","connectionString":"${A}"},{"id":"db2","type":"PostgreSQL","connectionString":"${B}"}]}`)},
 		{Path: AppSettingsPath("prod"), Content: []byte("{" + a.settings + "}")},
-		{Path: "environments/e/data/a.json", Content: []byte("a")}, {Path: "environments/e/data/copy.json", Content: []byte("a")},
-		{Path: "environments/e/data/b.json", Content: []byte("b")},
+		{Path: "environments/prod/data/a.json", Content: []byte("a")}, {Path: "environments/prod/data/copy.json", Content: []byte("a")},
+		{Path: "environments/prod/data/b.json", Content: []byte("b")},
 	})
 }
 

@@ -18,6 +18,7 @@ func costOfChange(t *testing.T, environments int) (allocated uint64, questions i
 	}
 	l := newLabOf(t, names...)
 	l.alter = func(c *Config) {
+		c.Access.OpenPreviews = false
 		c.CaughtUp = func() bool {
 			questions++
 			return true

@@ -15,7 +15,7 @@ import (
 )
 
 // startPrivate starts a node with the public layer cities and the private layer wells, whose 25 features need three pages.
-func startPrivate(t *testing.T) (node, readerToken string) {
+func startPrivate(t *testing.T, access string) (node, readerToken string) {
 	t.Helper()
 	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true, Adjust: func(_ *harness.Node, settings harness.Section) {
 		settings["Auth"] = harness.Section{"AdminToken": proxyToken}
@@ -26,7 +26,7 @@ func startPrivate(t *testing.T) (node, readerToken string) {
 	}
 	for name, text := range map[string]string{
 		"data/wells.geojson": `{"type":"FeatureCollection","features":[` + strings.Join(features, ",") + `]}`,
-		"appsettings.json":   `{"Ogc":{"MaxLimit":10},"ResponseCaching":{"Enabled":true,"Public":true,"MaxAgeSeconds":600}}`,
+		"appsettings.json":   `{"Ogc":{"Access":"` + access + `","MaxLimit":10},"ResponseCaching":{"Enabled":true,"Public":true,"MaxAgeSeconds":600}}`,
 		"datasources.json":   `{"datasources":[{"id":"cities","type":"GeoJSON","connectionString":"cities.geojson"},{"id":"wells","type":"GeoJSON","path":"data/wells.geojson"}]}`,
 		"metadata.json": `{"services":[{"id":"gis","title":"GIS","layers":[{"id":"cities","title":"Cities","datasource":"cities","geometryType":"Point","srid":4326},
 			{"id":"wells","title":"Wells","datasource":"wells","geometryType":"Point","srid":4326,"access":"private"}]}]}`,
@@ -42,7 +42,7 @@ func startPrivate(t *testing.T) (node, readerToken string) {
 
 // GDAL and QGIS read all pages of a private layer through nginx, which caches all that it may. A stranger gets none of it.
 func TestPrivateLayerBehindACache(t *testing.T) {
-	node, token := startPrivate(t)
+	node, token := startPrivate(t, "public")
 	p := &proxied{t: t, dir: t.TempDir()}
 	proxy := fmt.Sprintf("127.0.0.1:%d", harness.TakePorts(t).Base())
 	p.startNginx(fmt.Sprintf(`proxy_cache_path cache keys_zone=layers:1m;
@@ -88,7 +88,7 @@ proxy_cache layers; proxy_cache_valid any 10m; add_header X-Cache $upstream_cach
 
 // A visitor signs in from the list of layers, and comes back to it. The console marks the layer, and says how to connect.
 func TestSigningInToAPrivateLayer(t *testing.T) {
-	node, token := startPrivate(t)
+	node, token := startPrivate(t, "private")
 	p := openBrowser(t)
 	p.open("http://" + node + "/ogc/collections")
 	p.press("Sign in")

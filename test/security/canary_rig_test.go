@@ -109,6 +109,7 @@ func (a *aviary) reference(name string) string { return "${file:" + a.file(name)
 // adjust gives each node the login to the repository in another way: in the origin of a clone, by reference, or in
 // the settings file itself.
 func (a *aviary) adjust(n *harness.Node, settings harness.Section) {
+	settings["Registry"].(harness.Section)["SecretDirectories"] = []string{a.dir, "/proc"} // what is the node's own is refused even there
 	gitops := settings["GitOps"].(harness.Section)
 	switch n.ID {
 	case "node1":

@@ -102,7 +102,7 @@ func TestClusterInitRefusesBadArguments(t *testing.T) {
 		"a=127.0.0.1 A=127.0.0.2":             "used twice",
 		"a=127.0.0.1:8000 b=127.0.0.1:8004":   "would both use 127.0.0.1:8004",
 		"a=127.0.0.1 b=b.invalid":             "only one is on loopback",
-		"a=127.0.0.1 -e common":               "cannot be an environment",
+		"a=127.0.0.1 -e common,prod":          "cannot be an environment",
 		"a=127.0.0.1 --public-url gis":        "Api.PublicUrl",
 		"a=127.0.0.1 --repository config":     "not a repository URL",
 		"a=127.0.0.1 --git-password-file key": "need an https:// repository",

@@ -21,7 +21,7 @@ func TestNodeInstallAppliesTheDirectoryAndKeepsLocalSettings(t *testing.T) {
 	w.run("sed -i.bak s/Information/Debug/" + settingsOfHost1)
 
 	w.run(`sed -i.bak '1s/{/{"Auth": {"Identities": {"grace": {"Roles": []}}},/' prod/settings.json`)
-	w.run("honua tls renew --dir prod --valid 9000h; "+installNode(1), "Changed Auth.Identities.grace.Roles. Restart")
+	w.run("honua tls renew --dir prod --valid 9000h; "+installNode(1), "Changed Auth.Identities.grace.Roles. Run systemctl reload honua")
 	w.run("honua node install old.tar.gz --root host1", "the archive is older")
 	w.run("cat"+settingsOfHost1, "grace", "Debug", "StartPaused")
 

@@ -198,7 +198,7 @@ func (m *markedCluster) plant(draft bool) string {
 			`"name":"`+value+`","status":"open","owner":"mark_ENV_column `+value+`"`, `"name":"mark_ENV_row `+value+`","status":"closed","owner":""`,
 			`"name":"spring","status":"open","owner":"town"`),
 		"common/ENV-owners.txt": "mark_ENV_column",
-		"ENV/appsettings.json": `{"ResponseCaching":{"Enabled":true,"Public":true},"Mail":{"Password":"mark_ENV_password ` + title + `"},
+		"ENV/appsettings.json": `{"Ogc":{"Access":"public"},"ResponseCaching":{"Enabled":true,"Public":true},"Mail":{"Password":"mark_ENV_password ` + title + `"},
 			"ConnectionStrings":{"Old":"Host=db;Password=it's mark_ENV_password"}}`,
 		"ENV/datasources.json": `{"datasources":[{"id":"wells","type":"GeoJSON","path":"data/ENV-wells.geojson"},
 			{"id":"staff","type":"GeoJSON","path":"data/ENV-staff.geojson"}` + database + `]}`,

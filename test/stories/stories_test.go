@@ -240,10 +240,12 @@ func (s *story) approveOne(d *pb.Deployment) {
 	}
 }
 
+// rollBack republishes, so that all of its plan is served.
 func (s *story) rollBack(environment string) {
 	s.rollbackPlan = s.plan(&pb.PlanDeploymentRequest{Environment: environment, Rollback: true}).GetPlan()
 	done := s.change(func(ctx context.Context, id string) error {
-		_, err := s.Client().Deployments().RollbackDeployment(ctx, &pb.RollbackDeploymentRequest{RequestId: id, Environment: environment, Reason: "wrong", Actor: s.approvers[0]})
+		request := &pb.RollbackDeploymentRequest{RequestId: id, Environment: environment, Reason: "wrong", Actor: s.approvers[0], Republish: true}
+		_, err := s.Client().Deployments().RollbackDeployment(ctx, request)
 		return err
 	})
 	if done != (s.rollbackPlan != nil) {

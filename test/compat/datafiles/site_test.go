@@ -34,6 +34,7 @@ func newSite(t *testing.T, program string) *site {
 		t.Fatal(err)
 	}
 	s.Repo.Write("environments/common/shared-config.json", "{}") // the defaults are compared, and not what `init` writes
+	s.Repo.Open("development")
 	return s
 }
 

@@ -26,7 +26,7 @@ func TestAddLeavesOutWhatAWorkbookHides(t *testing.T) {
 	if got := r.refusal("wells.xlsx", string(book.Bytes()), Options{}); !strings.Contains(got, "--hidden-rows") || !strings.Contains(got, "--table") {
 		t.Errorf("got the refusal %q", got)
 	}
-	added := r.add("wells.xlsx", string(book.Bytes()), Options{HiddenRows: model.HiddenRowsSkip, Table: "Data"})
+	added := r.add("wells.xlsx", string(book.Bytes()), Options{ID: "wells", HiddenRows: model.HiddenRowsSkip, Table: "Data"})
 	warnings := fmt.Sprint(added.Warnings)
 	if !slices.Equal(added.Columns, []string{"name", "lon", "lat"}) || !strings.Contains(warnings, `"owner"`) {
 		t.Errorf("got the columns %q, and the warnings %s", added.Columns, warnings)

@@ -44,14 +44,16 @@ func New(t *testing.T, options harness.Options) *Team {
 	t.Helper()
 	m := &Team{T: t, Database: postgres.ForTest(t), webhook: newWebhook()}
 	m.SQL(schema)
-	m.Password = m.secret(readerPassword)
+	secrets := t.TempDir()
+	m.Password = m.secret(secrets, readerPassword)
 
 	receiver := httptest.NewServer(m.webhook)
 	t.Cleanup(receiver.Close)
-	url := m.secret(receiver.URL)
+	url := m.secret(t.TempDir(), receiver.URL)
 	adjust := options.Adjust
 	options.Adjust = func(n *harness.Node, settings harness.Section) {
 		settings["Notifications"] = harness.Section{"team": harness.Section{"Type": "webhook", "Url": url}}
+		settings["Registry"].(harness.Section)["SecretDirectories"] = []string{secrets}
 		if adjust != nil {
 			adjust(n, settings)
 		}
@@ -64,10 +66,10 @@ func New(t *testing.T, options harness.Options) *Team {
 	return m
 }
 
-// secret writes `value` to a file, and returns the placeholder ${file:PATH}, which a node expands to that value.
-func (m *Team) secret(value string) string {
+// secret writes `value` to a file in a folder, and returns the placeholder ${file:PATH}, which a node expands to that value.
+func (m *Team) secret(folder, value string) string {
 	m.T.Helper()
-	file := filepath.Join(m.T.TempDir(), "secret")
+	file := filepath.Join(folder, "secret")
 	m.Must(os.WriteFile(file, []byte(value), 0o600))
 	return "${file:" + file + "}"
 }
