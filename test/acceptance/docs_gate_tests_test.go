@@ -109,7 +109,8 @@ func TestDocumentedTestsAtAGate(t *testing.T) {
 	s.expect(&s.job, "honua deployment test smok -e staging --passed --commit "+commit, "1", "the expected tests are smoke")
 	s.expect(&s.job, test+" --passed --url 'javascript:alert(1)'", "1", "HTTP or HTTPS URL")
 	s.expect(&s.job, test+" -- ./no-such-test", "1", "nothing was reported")
-	s.expect(&s.job, test+` -- sh -c 'env | grep ^HONUA_ | cut -d= -f1 | sort | xargs; exit 7'`, "7", "HONUA_ADDRESS HONUA_CA HONUA_DEPLOYMENT HONUA_TOKEN HONUA_URL\n")
+	s.run(&s.job, "env > ../given")
+	s.expect(&s.job, test+` -- sh -c 'echo added $(env | grep ^HONUA_ | grep -vxFf ../given | cut -d= -f1 | sort); exit 7'`, "7", "added HONUA_DEPLOYMENT HONUA_URL\n")
 	failed := awaitState(t, s.Cluster, production, commit, "AwaitingApproval")
 	s.expect(&s.admin, "honua deployment show "+failed.ID, "0", "untested:smoke:failed")
 	if _, err := s.job.Run(t, "honua deployment approve --accept untested:smoke:failed "+failed.ID); err == nil {
@@ -127,7 +128,7 @@ func TestDocumentedTestsAtAGate(t *testing.T) {
 	leader.Start()
 	leader.AwaitReady()
 
-	s.expect(&s.job, "honua deployment test smoke -e staging --commit "+s.push("date >> README.md")+" -- false", "0", "needs no test")
+	s.expect(&s.job, "honua deployment test smoke -e staging --commit "+s.push("touch NOTES.md")+" -- false", "0", "needs no test")
 	s.runBlock(&s.approver, blocks[1], "HOTFIX="+s.addLayer("piers"))
 	s.CheckJournals(production)
 }

@@ -84,7 +84,7 @@ func TestLayerStaysPrivate(t *testing.T) {
 	c.CLI("deployment", "rollback", "-e", development, "--reason", "a test").Expect(t, 0)
 	c.AwaitServed(development, public)
 	isPrivate("after a rollback", c.Nodes...)
-	if status := c.CLI("status").Out; !strings.Contains(status, "private") || !strings.Contains(status, "cities") {
+	if status := c.CLI("status").Out; !strings.Contains(status, "withholds") || !strings.Contains(status, "the layer cities") {
 		t.Errorf("the status does not name the layer:\n%s", status)
 	}
 
@@ -107,7 +107,9 @@ func TestLayerStaysPrivate(t *testing.T) {
 		n.Start()
 		n.AwaitReady()
 		if damaged == "" {
-			isPrivate("without a quorum", n)
+			expect("without a quorum", "", http.StatusUnauthorized, n)
+			expect("without a quorum", revoked, http.StatusServiceUnavailable, n) // the node cannot tell it from a new token
+			expect("without a quorum", token, http.StatusOK, n)
 		} else {
 			expect("with a damaged "+damaged, token, http.StatusServiceUnavailable, n)
 		}

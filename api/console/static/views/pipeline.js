@@ -8,7 +8,8 @@ import { durationText } from '../text.js';
 import { newestResults, testList } from './tests.js';
 
 /** @typedef {{id: string, commit: string, waitingCode?: string, gate?: GateStatus}} Deployment */
-/** @typedef {{environment: string, waitingFor?: string, waitingCode?: string, trialSeconds?: string, trialEndsAt?: string, replaced?: string[], tests?: import('./tests.js').Test[]}} GateStatus */
+/** @typedef {import('./tests.js').Test} Test */
+/** @typedef {{environment: string, waitingFor?: string, waitingCode?: string, trialSeconds?: string, trialEndsAt?: string, replaced?: string[], tests?: Test[]}} GateStatus */
 /** @typedef {{environment: string, healthyFor?: string, tests?: any[]}} Gate */
 /**
  * @typedef {object} Environment
