@@ -76,6 +76,18 @@ groups:
     for: 5m
     labels:
       severity: warning
+  - alert: HonuaGateStuck
+    annotations:
+      description: It has failed, or has not reported in time
+      remedy: honua status names the layers; repair the CI job or the change, or approve
+        the deployment
+      summary: The test {{ $labels.test }} stops deployments to {{ $labels.environment
+        }}
+    expr: max by (job, environment, test) (honua_gitops_gate_test_deployments{state=~"failed|missing"})
+      > 0
+    for: 30m
+    labels:
+      severity: warning
 - name: honua-cluster
   rules:
   - alert: HonuaNodeDown
