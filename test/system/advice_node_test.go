@@ -53,6 +53,7 @@ services: [{id: %[1]s, layers: [{id: %[1]s, title: Town, datasource: %[1]s, tabl
 		run(suggested, "")
 		publish("out", 4326)
 	}
+	c.Repo.Open(development)
 	commit := c.Repo.Commit("Publish")
 	c.Nodes[0].Start()
 	c.AwaitServed("development", commit)

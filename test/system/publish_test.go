@@ -52,6 +52,7 @@ ogr2ogr -oo X_POSSIBLE_NAMES=lon -oo Y_POSSIBLE_NAMES=lat -s_srs EPSG:4326 -t_sr
 	export("Harbour") // without the new column, like the exports below
 	run("honua layer add --update stations", "")
 	run("honua layer add parks.gpkg", "2 features")
+	c.Repo.Open(development)
 	first := c.Repo.Commit("Publish")
 	c.Nodes[0].Start()
 	serves := func(commit, name string) {

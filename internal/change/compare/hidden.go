@@ -104,7 +104,7 @@ func skippedRowsSign(old, next *view, added int) []pairing.Evidence {
 		return nil
 	}
 	message := fmt.Sprintf("the sheet hid %s rows, and now hides %s", quantity.Number(old.index.SkippedRows()), quantity.Number(stillHidden))
-	return []pairing.Evidence{{Code: model.SignHiddenRowsAppear, Message: message}}
+	return []pairing.Evidence{{Code: model.SignHiddenRowsAppear, Message: message, Rows: ascending(nil)}}
 }
 
 // excludingColumns returns the text columns that the layer's filter tests with <>, NOT IN or NOT LIKE. Such a test lets every

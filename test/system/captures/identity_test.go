@@ -49,7 +49,7 @@ func TestErasureFollowsTheRowsIntoViews(t *testing.T) {
 
 	m.Honua(0, "", "environment", "pause", "--all", "--reason", "or the newest commit would disable the layer again")
 	m.StopReader("the restored version has no capture")
-	m.Honua(0, "gis:owners has no capture", "cluster", "snapshot", "restore", old, "--without-captures", "--yes", "--reason", "a drill")
+	m.Honua(0, "gis:owners has no capture", "cluster", "snapshot", "restore", old, "--without-captures", "--republish", "--yes", "--reason", "a drill")
 	read := m.awaitTable("gis:owners", awaitsApproval).Waiting
 	m.Honua(0, "", "capture", "approve", read.ID, "--approver", "ann", "--override", "--reason", "a drill")
 	m.serves("owners", 99, "place 18")
@@ -145,7 +145,7 @@ func TestPlanOfARollbackCountsTheRowsThatReturn(t *testing.T) {
 	rollback := []string{"deployment", "rollback", "-e", production, "--reason", "a mistake"}
 	m.Honua(0, "layer places gets back 2 features", append(rollback, "--dry-run")...)
 	m.Honua(0, "layer shops gets back 40 features", append(rollback, "--dry-run")...)
-	m.Honua(0, "", rollback...)
+	m.Honua(0, "", append(rollback, "--republish")...)
 	m.awaitServes("places", 98, "owner-")
 	m.awaitServes("shops", 39, "place 2")
 }

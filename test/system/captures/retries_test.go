@@ -44,6 +44,7 @@ func TestEveryCommandWithARequestIDCanBeRepeated(t *testing.T) {
 	m.repeatDeployments()
 	m.repeatAdministration()
 	m.repeatMembership()
+	m.covered = append(m.covered, repeatInStaging(t)...)
 
 	commands := surface.Commands(t)
 	if commands["honua cluster remove"]["--request-id"] == "" {
@@ -54,6 +55,30 @@ func TestEveryCommandWithARequestIDCanBeRepeated(t *testing.T) {
 			t.Errorf("%s has --request-id: repeat it in this test", command)
 		}
 	}
+}
+
+// repeatInStaging repeats the commands that need a gate with a test, or a rollback that withholds a layer. It returns them.
+func repeatInStaging(t *testing.T) []string {
+	m := &retries{scenario: newScenario(t, harness.Options{
+		Nodes: 1, Environments: []string{production, "staging"},
+		Policies: map[string]harness.Section{
+			production: {"After": harness.Section{"Environment": "staging", "Tests": []string{"smoke"}}},
+			"staging":  {"RequiresApproval": false, "MinimumRiskLevelForApproval": "Critical"},
+		},
+	})}
+	m.SQL("CALL fill('places', 100)")
+	m.Define("places", "gis:places", named)
+	commit := m.Repo.Commit("Publish the places")
+	m.Nodes[0].Start()
+	m.AwaitServed("staging", commit)
+	m.twice("deployment test", "smoke", "-e", "staging", "--commit", commit, "--passed")
+
+	m.Define("places", "gis:places", named+`, filter: "name <> 'place 1'"`)
+	m.AwaitServed("staging", m.Repo.Commit("Hide a place"))
+	m.AwaitSettled("staging")
+	m.Honua(0, "", "deployment", "rollback", "-e", "staging", "--reason", "wrong")
+	m.twice("environment republish", "staging", "--reason", "wrong")
+	return m.covered
 }
 
 // The cluster stores such a file inside its versions, so removing it deletes them.

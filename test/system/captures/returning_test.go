@@ -21,7 +21,7 @@ func TestRollbackComparesTheRowsThatAFilterHid(t *testing.T) {
 	m.SQL("UPDATE places SET name = 'wrong ' || id WHERE id <= 40")
 	m.take("places", "Published")
 
-	m.Honua(0, "", "deployment", "rollback", "-e", production, "--reason", "they are needed")
+	m.Honua(0, "", "deployment", "rollback", "-e", production, "--reason", "they are needed", "--republish")
 	waiting := m.take("places", "AwaitingApproval")
 	m.Honua(0, "name changes in 40 of 100 features", "capture", "show", waiting.ID)
 	m.serves("places", 100, `"place 1"`)
