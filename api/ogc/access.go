@@ -107,7 +107,7 @@ func (x *exchange) authorize() bool {
 	public := exists && !private
 	if len(x.documents.private) > 0 || v.login || x.documents.whole {
 		// A browser gets an empty page with a link to sign in, because a person with single sign-on has no password.
-		isClosed := x.documents.whole && !strings.Contains(x.r.Header.Get("Accept"), "text/html")
+		isClosed := x.documents.whole && !x.isForPage()
 		if !x.authenticate(v.login || isClosed || (named && !public), public) {
 			return false
 		}
