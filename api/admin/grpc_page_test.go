@@ -17,10 +17,9 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
-const (
-	protoPackage protoreflect.FullName = "honua.gitops.v1"
-	grpcPagePath                       = "docs/reference/grpc.md"
-)
+const protoPackage protoreflect.FullName = "honua.gitops.v1"
+
+const grpcPagePath = "docs/reference/grpc.md"
 
 // standardServices describes the services that gRPC itself defines.
 var standardServices = map[protoreflect.FullName]string{

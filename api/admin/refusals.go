@@ -29,7 +29,7 @@ func (c *check) layers(names []string) (folded []string) {
 }
 
 // checkFormat refuses a feature before the format that it needs is enabled.
-func checkFormat(state *fsm.State, needed uint32, feature string) error {
+func checkFormat(state *fsm.State, needed uint32, feature string) error { //nolint:unparam // each feature has a constant, and today they are equal
 	if state.FormatEnabled(needed) {
 		return nil
 	}

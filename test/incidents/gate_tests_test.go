@@ -166,18 +166,19 @@ func (i *incident) judgeTests(deployment string, served, deployed version) {
 
 // newestReasons lists the reasons of production's newest waiting deployment.
 func (i *incident) newestReasons() string {
-	for _, d := range i.waitingIn(len(chain) - 1) {
-		var keys []string
-		for _, reason := range d.Review.Reasons {
-			if reason.Code == fsm.ReasonUntested {
-				keys = append(keys, reason.Key)
-			} else {
-				keys = append(keys, reason.Code)
-			}
-		}
-		return strings.TrimSpace("waits " + strings.Join(keys, " "))
+	waiting := i.waitingIn(len(chain) - 1)
+	if len(waiting) == 0 {
+		return ""
 	}
-	return ""
+	var keys []string
+	for _, reason := range waiting[0].Review.Reasons {
+		if reason.Code == fsm.ReasonUntested {
+			keys = append(keys, reason.Key)
+		} else {
+			keys = append(keys, reason.Code)
+		}
+	}
+	return strings.TrimSpace("waits " + strings.Join(keys, " "))
 }
 
 // Each sequence says what production serves in the end, and why its newest deployment waits.

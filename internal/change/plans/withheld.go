@@ -75,7 +75,7 @@ func withhold(gain exposure.Gain, next *exposure.Grant, layer *model.Layer) (w W
 	case next.Columns.Contains(exposure.OtherColumns):
 		return w, false
 	}
-	missing := exposure.Columns(slices.DeleteFunc(slices.Clone(gain.Gained), func(column string) bool { return hasColumn(next.Columns, column) }))
+	missing := slices.DeleteFunc(slices.Clone(gain.Gained), func(column string) bool { return hasColumn(next.Columns, column) })
 	named := missing.Named()
 	if len(named) < len(missing) || !layer.CanOmit(named) { // such as another geometry, or the id
 		return w, gain.IsPublic()

@@ -47,7 +47,7 @@ func TestOmittedKeyIsRefusedUnlessItIsASurrogate(t *testing.T) {
 	t.Parallel()
 	keys := map[string]bool{
 		"id serial": false, "number serial": false, "number bigint GENERATED ALWAYS AS IDENTITY": false,
-		"token uuid DEFAULT gen_random_uuid()": false, "parcel_id integer": false,
+		"token uuid DEFAULT gen_random_uuid()": false, "parcel_id integer": true,
 		"tax_number bigint": true, "tax_number bigint DEFAULT 0": true, "keeper text": true, "id text": true,
 	}
 	d := newDatabase(t, postgres.ForTest(t), "surrogates", homesSchema)

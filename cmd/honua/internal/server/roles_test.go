@@ -33,7 +33,7 @@ func TestReloadReplacesTheRoles(t *testing.T) {
 	process.reloaded = new(atomic.Pointer[fileSettings])
 	process.reloadedAuth = new(atomic.Pointer[config.Auth])
 	srv := openServer(t, settings, process)
-	defer srv.abandon(t.Context())
+	defer func() { _ = srv.abandon(t.Context()) }()
 	roleOf := func(authentication, name string, groups ...string) admin.Role {
 		identity, _ := srv.readers.Again(&pb.Caller{Identity: name, Authentication: authentication, Groups: groups})
 		return identity.RoleIn(admin.AllEnvironments)
@@ -82,7 +82,7 @@ func TestReloadReplacesTheRoles(t *testing.T) {
 func TestNodeThatCannotCreateAFileHasNoRoom(t *testing.T) {
 	settings, process, _ := oneNode(t)
 	srv := openServer(t, settings, process)
-	defer srv.abandon(t.Context())
+	defer func() { _ = srv.abandon(t.Context()) }()
 	if free, err := srv.freeBytesOf(t.Context(), "node1", stopcheck.Barrier); free == 0 || err != nil {
 		t.Errorf("a working disk has %d bytes, %v", free, err)
 	}

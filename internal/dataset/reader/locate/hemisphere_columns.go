@@ -89,7 +89,7 @@ func (l *letterColumns) apply(x, y *Coordinate, valueOf func(column int) []byte)
 // read says which of the negative hemispheres a cell names.
 func (c *letterColumn) read(text []byte) (isWest, isSouth bool) {
 	word := strings.ToLower(string(bytes.Trim(text, " \t°.")))
-	if len(word) == 2 && strings.Contains("ns", word[:1]) && strings.Contains("ew", word[1:]) { // one column for both
+	if len(word) == 2 && strings.ContainsAny(word[:1], "ns") && strings.ContainsAny(word[1:], "ew") { // one column for both
 		return word[1] == 'w', word[0] == 's'
 	}
 	stated := directionOf(strings.TrimSuffix(word, "ern"))

@@ -61,7 +61,7 @@ func offerRepublishing(ctx context.Context, s *cli.Session, write *cli.WriteFlag
 	list := terminal.Line("Withheld, because readers could not see it before the rollback: " + attention.DescribeWithheld(withheld))
 	if !s.Interactive || s.Confirm(list+"\nPublish this again?") != nil {
 		fmt.Fprintf(s.Err, "%s\nTo publish it: honua environment republish %s --reason WHY\n", list, environment)
-		return nil
+		return nil //nolint:nilerr // declining is no failure
 	}
 	request := &pb.RepublishEnvironmentRequest{Environment: environment, Reason: write.Reason, Approver: write.Approver}
 	for _, w := range withheld {
