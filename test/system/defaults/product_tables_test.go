@@ -85,13 +85,19 @@ func changes() []change {
 	const rollBack = "honua deployment rollback -e production --reason drill"
 	const restore = "honua cluster snapshot restore ../open.snap --reason drill --yes"
 	return []change{
+		{"a rollback to a named version", func(p *product) { p.run(rollBack + " --to " + p.openDeployment) }},
+		{"a rollback", func(p *product) { p.run(rollBack) }},
+		{"two rollbacks", func(p *product) { p.run(rollBack + " && " + rollBack) }},
+		{"a restore", func(p *product) {
+			p.run(restore)
+			p.run("honua environment resume --all")
+		}},
 		{"a restart", func(p *product) {
 			p.stop()
 			p.start()
 		}},
 		{"a change of the settings", func(p *product) {
-			p.run(`jq '.GitOps.Environments.qa = {}' ../prod/settings.json > ../more.json && honua settings apply ../more.json --reason drill`)
-			p.run("honua environment sync qa --exit-code || honua deployment approve -e qa --commit $(git rev-parse HEAD)")
+			p.run(`jq 'del(.GitOps.Environments.development)' ../prod/settings.json > ../fewer.json && honua settings apply ../fewer.json --reason drill`)
 		}},
 		{"new rows", func(p *product) {
 			p.edition++
@@ -102,13 +108,6 @@ func changes() []change {
 			p.publishLayers(true)
 			p.swapsCaptures = false
 			p.publishLayers(true)
-		}},
-		{"a rollback to a named version", func(p *product) { p.run(rollBack + " --to " + p.openDeployment) }},
-		{"a rollback", func(p *product) { p.run(rollBack) }},
-		{"two rollbacks", func(p *product) { p.run(rollBack + " && " + rollBack) }},
-		{"a restore", func(p *product) {
-			p.run(restore)
-			p.run("honua environment resume --all")
 		}},
 		{"a restore into a new cluster", func(p *product) {
 			p.stop()

@@ -187,7 +187,7 @@ func (p *product) check(c change) {
 	leaks := map[string]bool{}
 	search := func() {
 		for _, layer := range cells() {
-			for _, root := range []string{"", "/environments/qa"} {
+			for _, root := range []string{"", "/environments/staging"} {
 				if strings.Contains(p.items(p.t.Context(), root, layer), secret) {
 					leaks[root+"/"+layer.id()] = true
 				}
