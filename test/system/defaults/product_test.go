@@ -91,7 +91,9 @@ func (p *product) copyNodeFiles() {
 
 // export writes the file of a layer. It keeps each variant, because GDAL starts slowly and puts the time into some files.
 func (p *product) export(c cell, folder string, withSecret bool) {
-	rows := fmt.Sprintf("name,kind,lon,lat,note\nSpring,open,8.01,50.01,-\n%s %d,closed,8.1,50.1,%s\n", c.id(), p.edition, secret)
+	// Each layer has a position of its own, or all Shapefiles would have the same .shp, and count as the same data.
+	position := slices.Index(cells(), c) + 10
+	rows := fmt.Sprintf("name,kind,lon,lat,note\nSpring,open,8.01,50.01,-\n%s %d,closed,8.%d1,50.1,%s\n", c.id(), p.edition, position, secret)
 	variant := fmt.Sprintf("../exports/%s-%d-%t", c.id(), p.edition, withSecret)
 	columns := "name,kind,note"
 	if !withSecret {
