@@ -4,6 +4,7 @@ package defaults
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -26,12 +27,12 @@ type source struct {
 	place place
 	// extension is that of its file, and driver is the name by which ogr2ogr writes it.
 	extension, driver string
-	// keys are what its layers need besides the usual ones.
+	// keys are what its layers need besides the usual ones. TABLE stands for the name of the table in its file.
 	keys string
 }
 
 func sources() []source {
-	const packageKeys = "table: rows, geometryColumn: geom,"
+	const packageKeys = "table: TABLE, geometryColumn: geom,"
 	return []source{
 		{fileformat.CSV, inRepository, "csv", "CSV -lco GEOMETRY=AS_XY", ""},
 		{fileformat.GeoJSON, inRepository, "geojson", "GeoJSON", ""},
@@ -41,7 +42,7 @@ func sources() []source {
 		{fileformat.GeoPackage, inRepository, "gpkg", "GPKG", packageKeys},
 		{fileformat.GeoJSON, onNode, "geojson", "GeoJSON", ""},
 		{fileformat.GeoPackage, onNode, "gpkg", "GPKG", packageKeys},
-		{model.TypeSQLite, onNode, "db", "SQLite", "table: rows, geometryColumn: GEOMETRY,"},
+		{model.TypeSQLite, onNode, "db", "SQLite", "table: TABLE, geometryColumn: GEOMETRY,"},
 		{model.TypePostgreSQL, liveTable, "", "", "geometryColumn: geom,"},
 		{model.TypePostgreSQL, capturedRows, "", "", "geometryColumn: geom,"},
 	}
@@ -137,3 +138,6 @@ func cells() (all []cell) {
 }
 
 func (c cell) id() string { return strings.ToLower(fmt.Sprintf("%s_%s_%s", c.place, c.kind, c.name)) }
+
+// table is unique, because tables of the same name count as the same data. It is short enough for a sheet.
+func (c cell) table() string { return fmt.Sprint("rows", slices.Index(cells(), c)) }

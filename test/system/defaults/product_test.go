@@ -103,7 +103,8 @@ func (p *product) export(c cell, folder string, withSecret bool) {
 		columns += ",lon,lat"
 	}
 	file := fmt.Sprintf("%s/%s.%s", variant, c.id(), c.extension)
-	convert := fmt.Sprintf("ogr2ogr -f %s %s ../rows.csv -nln rows -a_srs EPSG:4326 -select %s -oo X_POSSIBLE_NAMES=lon -oo Y_POSSIBLE_NAMES=lat", c.driver, file, columns)
+	const coordinates = "-a_srs EPSG:4326 -oo X_POSSIBLE_NAMES=lon -oo Y_POSSIBLE_NAMES=lat"
+	convert := fmt.Sprintf("ogr2ogr -f %s %s ../rows.csv -nln %s -select %s %s", c.driver, file, c.table(), columns, coordinates)
 	if c.kind == fileformat.JSON {
 		convert = fmt.Sprintf(`jq -Rn '[inputs | split(",") | {name: .[0], kind: .[1], note: .[4], lon: .[2], lat: .[3]}] | .[1:] |
 			map((.lon, .lat) |= tonumber | {%s, lon, lat})' ../rows.csv > %s`, columns, file)
@@ -137,7 +138,7 @@ services:
     title: Service
     layers:
       - { id: %[1]s, title: Commit %[4]d, datasource: %[1]s, %[5]s %[6]s geometryType: Point, srid: 4326 }
-`, c.id(), c.kind, location, p.commits, c.keys, keys)
+`, c.id(), c.kind, location, p.commits, strings.Replace(c.keys, "TABLE", c.table(), 1), keys)
 }
 
 func (p *product) publishLayers(isHidden bool) {
